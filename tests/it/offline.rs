@@ -213,6 +213,64 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn the_offline_cache_works_after_a_single_visit() {
+    let mut cluster = Cluster::start(1);
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    // From another machine, so that the first visit finds an empty state directory.
+    cluster.person("alice").elsewhere("desk").register();
+    bob.send("alice", &["the runbook"]);
+    let recent = StartOptions::new().recent(true);
+    for _visit in ["online", "offline"] {
+        block_on(async {
+            let (client, mut events) = start(&cluster, &alice, &recent);
+            assert_eq!(messages(&mut events, 1).await, [(1, "the runbook".to_owned())]);
+            client.close().await;
+        });
+        cluster.kill_all();
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_returning_interactive_client_skips_to_the_end_and_forgets_what_was_deleted() {
+    let cluster = Cluster::start(1);
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    alice.register();
+    let secret = bob.send("alice", &["secret"]).remove(0).id;
+    let options = StartOptions::new().recent(true).newest_first(true);
+    let is_cached = || {
+        let file = alice.state().join("alice/devices/1/recent");
+        String::from_utf8_lossy(&std::fs::read(file).unwrap()).contains("secret")
+    };
+    block_on(async {
+        let (client, mut events) = start(&cluster, &alice, &options);
+        messages(&mut events, 1).await;
+        client.close().await;
+        assert!(is_cached());
+
+        let (writer, _events) = start(&cluster, &bob, &StartOptions::new());
+        let deletion = Body::deletion(rustchat_chat::ids::MessageId::parse(&secret).unwrap());
+        writer.write("alice", deletion).await.unwrap();
+        timeout(SOON, writer.flushed()).await.unwrap();
+        writer.close().await;
+        bob.send("alice", &["later"; 1000]);
+
+        let (client, mut events) = start(&cluster, &alice, &options);
+        let skipped = until(&mut events, "the skip", |event| match event {
+            ClientEvent::Skipped { seqs, .. } => Some((seqs.from.0, seqs.to.0)),
+            _ => None,
+        });
+        assert_eq!(skipped.await, (2, 802));
+        assert_eq!(messages(&mut events, 200).await.last(), Some(&(1002, "later".to_owned())));
+        client.close().await;
+        assert!(!is_cached());
+    });
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_device_goes_on_where_it_was_whatever_the_others_have_read() {
     let cluster = Cluster::start(3);
     let alice = cluster.person("alice");

@@ -102,9 +102,10 @@
 /** @typedef {{group: number, firstNumber: bigint, conversation?: bigint, user?: UserId, bodies: Body[]}} SendRun */
 /** @typedef {{group: number, lastNumber: bigint}} SendState */
 /** @typedef {{seat: number, host: string, client: number, peer: number}} ServerAddress */
-/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo, thread?: Thread, replyCounts?: ReplyCounts, unnotified?: Unnotified}} ServerFrame */
+/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo, thread?: Thread, replyCounts?: ReplyCounts, unnotified?: Unnotified, skipped?: Skipped}} ServerFrame */
 /** @typedef {{request: number, attribute?: Attribute}} SetAttribute */
 /** @typedef {{visible: boolean, others: boolean}} SetPresence */
+/** @typedef {{conversation: bigint, from: bigint, to: bigint, unplaced?: Unplaced}} Skipped */
 /** @typedef {{start: number, end: number, state: number}} StateLabel */
 /** @typedef {{request: number}} StopSearch */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, kind: number, host: string, withText: boolean, sinceMs: bigint, testMs: bigint, acceptedMs: bigint, shownMs: bigint, rejection: number}} SubscriptionInfo */
@@ -116,6 +117,7 @@
 /** @typedef {{device: Uint8Array<ArrayBuffer>, label: string}} TokenLabel */
 /** @typedef {{acknowledged: number, unacknowledged: number, unreached: number}} Unlisted */
 /** @typedef {{conversation: bigint, text: string, invitees: string[]}} Unnotified */
+/** @typedef {{outcomes: Outcome[]}} Unplaced */
 /** @typedef {{name: string, cause: string, reason: string, untilMs?: bigint}} UnreachedInfo */
 /** @typedef {{conversation: bigint, first: bigint, count: bigint}} UnreadMark */
 /** @typedef {{request: number, id: Uint8Array<ArrayBuffer>, conversation?: bigint, user?: UserId, info?: FileInfo, offset: bigint, data: Uint8Array<ArrayBuffer>, pipelined: boolean}} Upload */
@@ -238,9 +240,10 @@ export const MESSAGES = {
   SendRun: [undefined,["group","TYPE_UINT32"],["firstNumber","TYPE_UINT64"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["bodies","Body","repeated"]],
   SendState: [undefined,["group","TYPE_UINT32"],["lastNumber","TYPE_UINT64"]],
   ServerAddress: [undefined,["seat","TYPE_UINT32"],["host","TYPE_STRING"],["client","TYPE_UINT32"],["peer","TYPE_UINT32"]],
-  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"],["thread","Thread","optional"],["replyCounts","ReplyCounts","optional"],["unnotified","Unnotified","optional"]],
+  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"],["thread","Thread","optional"],["replyCounts","ReplyCounts","optional"],["unnotified","Unnotified","optional"],["skipped","Skipped","optional"]],
   SetAttribute: [undefined,["request","TYPE_UINT32"],["attribute","Attribute","optional"]],
   SetPresence: [undefined,["visible","TYPE_BOOL"],["others","TYPE_BOOL"]],
+  Skipped: [undefined,["conversation","TYPE_UINT64"],["from","TYPE_UINT64"],["to","TYPE_UINT64"],["unplaced","Unplaced","optional"]],
   StateLabel: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["state","TYPE_UINT32"]],
   StopSearch: [undefined,["request","TYPE_UINT32"]],
   SubscriptionInfo: [undefined,["device","TYPE_BYTES"],["kind","TYPE_UINT32"],["host","TYPE_STRING"],["withText","TYPE_BOOL"],["sinceMs","TYPE_UINT64"],["testMs","TYPE_UINT64"],["acceptedMs","TYPE_UINT64"],["shownMs","TYPE_UINT64"],["rejection","TYPE_UINT32"]],
@@ -252,6 +255,7 @@ export const MESSAGES = {
   TokenLabel: [undefined,["device","TYPE_BYTES"],["label","TYPE_STRING"]],
   Unlisted: [undefined,["acknowledged","TYPE_UINT32"],["unacknowledged","TYPE_UINT32"],["unreached","TYPE_UINT32"]],
   Unnotified: [undefined,["conversation","TYPE_UINT64"],["text","TYPE_STRING"],["invitees","TYPE_STRING","repeated"]],
+  Unplaced: [undefined,["outcomes","Outcome","repeated"]],
   UnreachedInfo: [undefined,["name","TYPE_STRING"],["cause","TYPE_STRING"],["reason","TYPE_STRING"],["untilMs","TYPE_UINT64","optional"]],
   UnreadMark: [undefined,["conversation","TYPE_UINT64"],["first","TYPE_UINT64"],["count","TYPE_UINT64"]],
   Upload: [undefined,["request","TYPE_UINT32"],["id","TYPE_BYTES"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["info","FileInfo","optional"],["offset","TYPE_UINT64"],["data","TYPE_BYTES"],["pipelined","TYPE_BOOL"]],
@@ -275,7 +279,7 @@ export const PURPOSE_CHAT = 1;
 export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
-export const CLIENT_FEATURES = 3838n;
+export const CLIENT_FEATURES = 7934n;
 export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n,THREADS:262144n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};

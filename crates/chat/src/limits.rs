@@ -355,6 +355,13 @@ pub const DISCOVERY_MIN_BYTES: usize = 512;
 pub const SESSION_QUEUE_BYTES: usize = 256 * 1024;
 /// Bytes of one page of history read for a session (at least one value).
 pub const PAGE_BYTES: usize = 128 * 1024;
+/// Missed messages that are pushed to an interactive client, over all its conversations. The server
+/// skips older ones, but never the last message of a conversation.
+pub const CATCH_UP_MESSAGES: u64 = 200;
+/// Bytes of those messages: a third of a second at 1.6 Mbit/s.
+pub const CATCH_UP_BYTES: usize = 64 * 1024;
+/// Bytes that the kernel may hold unsent for a client. New messages cannot overtake them.
+pub const CLIENT_UNSENT_BYTES: u32 = 64 * 1024;
 /// Later reactions that come with a page of history. With the longest names they fill half a frame.
 pub const PAGE_REACTIONS: usize = 2048;
 /// Conversations that are sent to a client in one frame.
@@ -650,6 +657,8 @@ pub const CLIENT_REQUESTS: usize = 64;
 pub const CLIENT_REORDER_BYTES: usize = 1024 * 1024;
 /// Conversations that a client lists in `Resume`. A frame cannot hold more.
 pub const RESUME_CONVERSATIONS: usize = 16_384;
+/// Messages of each conversation in the terminal client's offline cache.
+pub const CACHED_MESSAGES: u64 = 100;
 /// Messages that a client requests in one `Fetch`.
 pub const FETCH_MESSAGES: u64 = 512;
 /// Devices of one user on one machine, for processes that chat at the same time.

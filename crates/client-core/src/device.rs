@@ -213,8 +213,8 @@ impl Device {
     }
 
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one
-    /// of the user's other devices. `found_by` describes how the cluster is searched for.
-    pub fn open_recent(&mut self, found_by: String) -> Option<RecentCache> {
+    /// of the user's other devices. For `found_by`, see [`RecentCache::open`].
+    pub fn open_recent(&mut self, found_by: Option<String>) -> Option<RecentCache> {
         let path = self.directory.as_ref()?.dir.join(RECENT);
         if !path.exists() {
             files::copy_newest(&path);

@@ -156,6 +156,7 @@ impl<E> Driver<E> {
             session: Session::new(identity)
                 .starting_at(shared.take_start_positions())
                 .recording_into(shared.log_entries.clone())
+                .newest_first(options.is_newest_first)
                 .reading_invitations(options.reads_invitations)
                 .naming_device(options.device_name.clone()),
             options: options.clone(),

@@ -5,7 +5,7 @@ use crate::feeds::{DetailsUpdate, PeopleUpdate};
 use crate::presence::Presence;
 use crate::waiting::{LocalId, WaitingFile, WaitingMessage};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, MessageId, NodeId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, NodeId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry};
@@ -23,6 +23,10 @@ pub enum ClientEvent {
     /// Messages, each exactly once and without gaps within a conversation: first the unread ones,
     /// then live ones. Messages of this device appear here too, after `Committed`.
     Messages(Run),
+    /// These messages do not arrive as `Messages`, which continue after them. They may have edited
+    /// or deleted earlier ones. Also sent at the start, for messages that the offline cache still
+    /// lacks after a skip. Needs [`crate::StartOptions::newest_first`].
+    Skipped { conversation: ConversationId, seqs: SeqRange },
     /// A message of this device is in the outbox. Also sent at start for messages of earlier
     /// processes.
     Queued(Outgoing),

@@ -1,5 +1,6 @@
 //! Turns received messages into one stream per conversation: ordered, without gaps or duplicates.
-//! Missing messages are fetched after a short wait. Those that retention has removed are skipped.
+//! Missing messages are fetched after a short wait. Those that retention has removed are skipped,
+//! and so is a backlog that the server leaves out for an interactive client.
 
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
@@ -32,6 +33,8 @@ struct Stream {
     top: Seq,
     /// Messages that wait for missing earlier ones, by first sequence number. All above `next`.
     early: BTreeMap<Seq, Run>,
+    /// The last sequence number that the server has skipped.
+    skipped_to: Seq,
     /// Since when messages are missing.
     since: u64,
     /// Set after a fetch that left a gap: the next one is due at `since`, without the usual delay.
@@ -198,15 +201,7 @@ impl Inbox {
         }
         if first <= stream.next {
             emit(stream, run, out);
-            let mut freed = 0;
-            while let Some(entry) = stream.early.first_entry()
-                && *entry.key() <= stream.next
-            {
-                let run = entry.remove();
-                freed += memory_of(&run);
-                emit(stream, run, out);
-            }
-            self.early_bytes -= freed;
+            self.early_bytes -= emit_early(stream, out);
         } else if self.early_bytes + memory_of(&run) <= limits::CLIENT_REORDER_BYTES
             && let Some(stream) = self.streams.get_mut(&id)
             && stream.early.get(&first).is_none_or(|held| held.count() < run.count())
@@ -217,6 +212,33 @@ impl Inbox {
             }
         }
         self.check(now, id);
+    }
+
+    /// Continues after `to`, and appends the messages that have waited for that to `out`. Returns the
+    /// range that is left out, if any.
+    pub(super) fn skip(
+        &mut self,
+        now: u64,
+        id: ConversationId,
+        to: Seq,
+        out: &mut Vec<Run>,
+    ) -> Option<SeqRange> {
+        self.heard_at = now;
+        let stream = self.streams.get_mut(&id).filter(|it| (it.next..Seq::MAX).contains(&to))?;
+        let skipped = SeqRange::new(stream.next, to);
+        stream.next = to.next();
+        stream.top = stream.top.max(to);
+        stream.skipped_to = to;
+        self.early_bytes -= emit_early(stream, out);
+        // The wait for messages that are still missing begins anew.
+        self.gaps.remove(&id);
+        self.check(now, id);
+        Some(skipped)
+    }
+
+    /// Whether this message is in or before the last range that was skipped.
+    pub(super) fn was_skipped(&self, id: ConversationId, seq: Seq) -> bool {
+        self.streams.get(&id).is_some_and(|stream| (Seq::FIRST..=stream.skipped_to).contains(&seq))
     }
 
     /// Handles the answer to a fetch, after its messages were inserted. `progress` says whether any
@@ -293,6 +315,7 @@ impl Inbox {
             next,
             top: next - 1,
             early: BTreeMap::new(),
+            skipped_to: Seq::ZERO,
             since: now,
             eager: false,
         })
@@ -326,6 +349,19 @@ fn emit(stream: &mut Stream, run: Run, out: &mut Vec<Run>) {
         stream.next = new.last_seq() + 1;
         out.push(new);
     }
+}
+
+/// Passes on the waiting messages whose turn has come. Returns the memory that this frees.
+fn emit_early(stream: &mut Stream, out: &mut Vec<Run>) -> usize {
+    let mut freed = 0;
+    while let Some(entry) = stream.early.first_entry()
+        && *entry.key() <= stream.next
+    {
+        let run = entry.remove();
+        freed += memory_of(&run);
+        emit(stream, run, out);
+    }
+    freed
 }
 
 /// The bytes that the bodies take in memory.

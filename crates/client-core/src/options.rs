@@ -11,6 +11,7 @@ pub struct StartOptions {
     pub(super) recent: Option<bool>,
     pub(super) presence: PresenceSettings,
     pub(super) device_name: Option<String>,
+    pub(super) is_newest_first: bool,
     pub(super) reads_in_outage: bool,
     pub(super) reads_invitations: bool,
     pub(super) reports_delays: bool,
@@ -52,6 +53,15 @@ impl StartOptions {
     /// [`StartOptions::own_position`].
     pub const fn recent(mut self, shown: bool) -> Self {
         self.recent = Some(shown);
+        self
+    }
+
+    /// With `true`, the server skips the older part of a long backlog, and
+    /// [`ClientEvent::Skipped`](super::ClientEvent::Skipped) reports the gap. A skipped report that
+    /// nobody acknowledged the user's urgent message still arrives, out of order. For interactive
+    /// programs, which load older messages on demand. Servers before version 0.5.0 skip nothing.
+    pub const fn newest_first(mut self, is_on: bool) -> Self {
+        self.is_newest_first = is_on;
         self
     }
 

@@ -7,7 +7,8 @@ use super::inbox::memory_of;
 use super::journal::{self, Journal};
 use bytes::{Buf, BufMut, Bytes};
 use parking_lot::Mutex;
-use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, MessageId, Seq, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::limits;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rows::RoomRole;
 use rustchat_wire::client::{cut, decode_reply, encode_reply};
@@ -18,7 +19,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Messages kept per conversation.
-const MESSAGES: u64 = 100;
+const MESSAGES: u64 = limits::CACHED_MESSAGES;
 /// Bytes of messages kept over all conversations.
 const BYTES: usize = 2 * 1024 * 1024;
 /// Maximum number of conversations.
@@ -40,6 +41,19 @@ struct RecentConversation {
     info: ConversationInfo,
     /// The latest messages, without gaps.
     runs: VecDeque<Run>,
+    /// The messages that were skipped, or dropped because of a skip.
+    skipped: Option<SeqRange>,
+}
+
+impl RecentConversation {
+    /// The messages that the cache would have now if none had been skipped.
+    fn lacking(&self) -> Option<SeqRange> {
+        let skipped = self.skipped?;
+        let last = self.runs.back().map_or(skipped.to, Run::last_seq);
+        let from = skipped.from.max(last.next().saturating_sub(MESSAGES));
+        let to = self.runs.front().map_or(skipped.to, |run| run.first_seq.previous());
+        Some(SeqRange::new(from, to)).filter(|seqs| !seqs.is_empty())
+    }
 }
 
 /// The cached data and its file.
@@ -68,9 +82,11 @@ pub struct RecentCache(Arc<Mutex<RecentState>>);
 
 impl RecentCache {
     /// Opens the cache file of a device. The contents are discarded unless they belong to the
-    /// `generation` and the cluster is searched for in the same way (`found_by`).
-    pub fn open(path: &Path, generation: Option<Generation>, found_by: String) -> Self {
+    /// `generation` and the cluster is searched for in the same way (`found_by`). `None` means that
+    /// the search is known to lead to the device's cluster.
+    pub fn open(path: &Path, generation: Option<Generation>, found_by: Option<String>) -> Self {
         let mut cache = RecentState::read(path);
+        let found_by = found_by.unwrap_or_else(|| cache.found_by.clone());
         if cache.generation != generation || cache.found_by != found_by {
             cache.forget();
             cache.generation = generation;
@@ -96,6 +112,14 @@ impl RecentCache {
         events
     }
 
+    /// What the cache lacks because of skips, as events. Pages of history fill it in.
+    pub(super) fn skip_events(&self) -> Vec<ClientEvent> {
+        let event = |(id, chat): (&ConversationId, &RecentConversation)| {
+            Some(ClientEvent::Skipped { conversation: *id, seqs: chat.lacking()? })
+        };
+        self.0.lock().chats.iter().filter_map(event).collect()
+    }
+
     /// The last cached seq of each conversation.
     pub fn positions(&self) -> BTreeMap<ConversationId, Seq> {
         let cache = self.0.lock();
@@ -115,6 +139,9 @@ impl RecentCache {
                 cache.record(Reply::Conversations(vec![info.clone()]));
             }
             ClientEvent::Messages(run) => cache.record_run(run),
+            ClientEvent::Skipped { conversation, seqs } => {
+                cache.record(skip_record(*conversation, *seqs));
+            }
             ClientEvent::Marked(mark) => cache.record_mark(*mark),
             ClientEvent::Restored { .. } => cache.forget(),
             ClientEvent::Connection(super::Connection::Ready { user, .. }) => {
@@ -272,8 +299,23 @@ impl RecentState {
             }
             Reply::Push { runs, .. } => runs.into_iter().for_each(|run| self.add(run)),
             Reply::Marked(marks) => marks.iter().for_each(|mark| self.mark(mark)),
+            Reply::Skipped { conversation, from, to, .. } => {
+                self.skip(conversation, SeqRange::new(from, to));
+            }
             _ => {}
         }
+    }
+
+    /// Drops the messages of a conversation, because the skipped ones may have edited or deleted
+    /// any of them.
+    fn skip(&mut self, id: ConversationId, seqs: SeqRange) {
+        let Some(chat) = self.chats.get_mut(&id) else { return };
+        let oldest = chat.runs.front().map(|run| run.first_seq);
+        let earlier = chat.lacking().map(|lacking| lacking.from).or(oldest);
+        chat.skipped = Some(SeqRange::new(earlier.unwrap_or(seqs.from).min(seqs.from), seqs.to));
+        // The texts must be removed from the file, too.
+        self.needs_rewrite |= !chat.runs.is_empty();
+        self.bytes -= chat.runs.drain(..).map(|run| memory_of(&run)).sum::<usize>();
     }
 
     fn set_info(&mut self, info: ConversationInfo) {
@@ -285,7 +327,8 @@ impl RecentState {
         } else if let Some(chat) = self.chats.get_mut(&info.id) {
             chat.info = info;
         } else if self.chats.len() < CONVERSATIONS {
-            self.chats.insert(info.id, RecentConversation { info, runs: VecDeque::new() });
+            let chat = RecentConversation { info, runs: VecDeque::new(), skipped: None };
+            self.chats.insert(chat.info.id, chat);
         }
     }
 
@@ -307,6 +350,10 @@ impl RecentState {
         if run.bodies.is_empty() || run.first_seq == Seq::ZERO {
             return;
         }
+        // An older page would lack the changes among the skipped messages.
+        if chat.runs.is_empty() && chat.skipped.is_some_and(|seqs| run.last_seq() < seqs.to) {
+            return;
+        }
         let has_changes = run.bodies.iter().any(Body::is_change);
         if run.bodies.iter().any(|body| body.kind != BodyKind::Note && !body.is_change()) {
             chat.info.last_at_ms = chat.info.last_at_ms.max(run.at_ms);
@@ -326,7 +373,8 @@ impl RecentState {
         };
         let Some(run) = new else { return };
         let size = memory_of(&run);
-        if run.last_seq() + 1 == first {
+        let is_older = run.last_seq() + 1 == first;
+        if is_older {
             chat.runs.push_front(run);
         } else if run.first_seq == last + 1 && last > Seq::ZERO {
             chat.runs.push_back(run);
@@ -338,7 +386,8 @@ impl RecentState {
             return;
         }
         self.bytes += size;
-        if has_changes {
+        // A deletion may have overtaken the page with its message.
+        if has_changes || is_older {
             let before: usize = chat.runs.iter().map(memory_of).sum();
             // The deleted texts must be removed from the file, too.
             self.needs_rewrite |= clear_deleted(chat);
@@ -364,6 +413,8 @@ impl RecentState {
             if half == 0 {
                 return;
             }
+            // There is no space to fill in what was skipped.
+            chat.skipped = None;
             self.bytes -= chat.runs.drain(..half).map(|run| memory_of(&run)).sum::<usize>();
         }
     }
@@ -387,6 +438,9 @@ impl RecentState {
         });
         for chat in self.chats.values() {
             put(&mut out, &Reply::Conversations(vec![chat.info.clone()]));
+            if let Some(seqs) = chat.lacking() {
+                put(&mut out, &skip_record(chat.info.id, seqs));
+            }
             for run in &chat.runs {
                 put(&mut out, &Reply::Push { runs: vec![run.clone()], index: LogIndex::ZERO });
             }
@@ -428,6 +482,11 @@ fn clear_deleted(chat: &mut RecentConversation) -> bool {
         }
     }
     is_changed
+}
+
+/// Older releases ignore this record.
+const fn skip_record(conversation: ConversationId, seqs: SeqRange) -> Reply {
+    Reply::Skipped { conversation, from: seqs.from, to: seqs.to, unplaced: None }
 }
 
 fn put(out: &mut Vec<u8>, message: &Reply) {

@@ -116,6 +116,8 @@ pub struct Session {
     has_resumed_early: bool,
     /// See [`crate::StartOptions::read_invitations`].
     reads_invitations: bool,
+    /// See [`crate::StartOptions::newest_first`].
+    is_newest_first: bool,
     /// The next hello asks for a read-only session.
     pub(super) asks_read_only: bool,
     /// The latest hello got a read-only session.
@@ -163,6 +165,7 @@ impl Session {
             cluster_state: ClusterState::default(),
             has_resumed_early: false,
             reads_invitations: false,
+            is_newest_first: false,
             asks_read_only: false,
             is_read_only: false,
             marks: Marks::default(),
@@ -199,6 +202,12 @@ impl Session {
     /// See [`crate::StartOptions::read_invitations`].
     pub(super) const fn reading_invitations(mut self, reads: bool) -> Self {
         self.reads_invitations = reads;
+        self
+    }
+
+    /// See [`crate::StartOptions::newest_first`].
+    pub(super) const fn newest_first(mut self, is_on: bool) -> Self {
+        self.is_newest_first = is_on;
         self
     }
 
@@ -500,7 +509,7 @@ impl Session {
             (Phase::Login, message) => self.on_login_message(now, message),
             // Ignored until the conversations are known, because they define where messages begin.
             (Phase::Resuming, Reply::Ack(ack)) => self.room_outcomes.extend(ack.outcomes),
-            (Phase::Resuming, Reply::Push { .. }) => {}
+            (Phase::Resuming, Reply::Push { .. } | Reply::Skipped { .. }) => {}
             (_, message) => {
                 self.on_live_message(now, message);
                 self.pump(now);

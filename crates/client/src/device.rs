@@ -166,7 +166,7 @@ impl Device {
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one
     /// of the user's other devices. `found_by` describes how the cluster is searched for.
     pub fn open_recent(&mut self, found_by: String) -> Option<Recent> {
-        self.change(|device| device.open_recent(found_by)).convert()
+        self.change(|device| device.open_recent(Some(found_by))).convert()
     }
 
     /// Saves positions and recent conversations that changed since the last call. Errors are only

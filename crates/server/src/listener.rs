@@ -76,7 +76,10 @@ impl ClientListener {
         let mut wait = ACCEPT_RETRY;
         loop {
             match self.listener.accept().await {
-                Ok(accepted) => return accepted,
+                Ok((stream, peer)) => {
+                    limit_unsent_bytes(&stream);
+                    return (stream, peer);
+                }
                 Err(error) => {
                     tracing::warn!(%error, "a connection could not be accepted");
                     sleep(wait).await;
@@ -149,6 +152,19 @@ pub(super) trait Protocol: Send + Sync + 'static {
     /// Tells a client that the server is full, then waits for it to close: closing with its
     /// first bytes unread would reset the connection and lose the answer.
     fn reject(stream: Stream) -> impl Future<Output = Result<(), ConnError>> + Send;
+}
+
+/// Without this limit, the kernel buffers megabytes for a slow client, and its session cannot tell
+/// that it is behind.
+fn limit_unsent_bytes(stream: &TcpStream) {
+    #[cfg(target_os = "linux")]
+    if let Err(error) = rustchat_net::socket::set_options(stream, |socket| {
+        socket.set_tcp_notsent_lowat(limits::CLIENT_UNSENT_BYTES)
+    }) {
+        tracing::debug!(%error, "the unsent bytes of a connection cannot be limited");
+    }
+    #[cfg(not(target_os = "linux"))]
+    let _ = stream;
 }
 
 /// Accepts the clients of a protocol until the server stops.

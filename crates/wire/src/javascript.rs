@@ -20,7 +20,8 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::DETAILS)
     .union(ClientFeatures::PUSH)
     .union(ClientFeatures::MUST_PAGE)
-    .union(ClientFeatures::INVITATIONS);
+    .union(ClientFeatures::INVITATIONS)
+    .union(ClientFeatures::NEWEST_FIRST);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS

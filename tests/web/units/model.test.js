@@ -223,3 +223,36 @@ test("somebody is writing until their message comes or the time is over", (t) =>
   now += LIMITS.writingMs;
   assert.deepEqual(room.model.people.writers(1n), []);
 });
+
+test("a timeline learns of a deletion among skipped messages", async () => {
+  const room = new Room();
+  room.push("secret");
+  const timeline = await room.open();
+  timeline.isReaderAtEnd = false;
+  room.runs[0] = runOf(1n, BOB, { kind: Kind.DELETED, data: toUtf8("") });
+  for (let seq = 2n; seq <= 500n; seq++)
+    room.runs.push(runOf(seq, BOB, { kind: Kind.TEXT, data: toUtf8("later") }));
+  room.model.onFrame({ skipped: { conversation: 1n, from: 2n, to: 500n } });
+  await room.answer();
+  assert.deepEqual([timeline.from, timeline.messages[0].isDeleted], [1n, true]);
+});
+
+test("skipped direct messages count as unread", () => {
+  const model = new Model(DEVICE, []);
+  const members = [ALICE, BOB].map((user) => ({ user, name: "somebody", read: 10n }));
+  const frames = [{ conversations: { conversations: [{ id: 1n, members, lastSeq: 500n }] } }];
+  model.beginSession(DEVICE, { cluster: ZEROS, generation: 1n, features: 0n }, frames);
+  model.onFrame({ skipped: { conversation: 1n, from: 11n, to: 499n } });
+  model.onRuns([runOf(500n, BOB, { kind: Kind.TEXT, data: toUtf8("newest") })]);
+  assert.deepEqual([model.byId(1n).unread, model.byId(1n).unreadFrom], [490, 11n]);
+});
+
+test("a skipped mention stays unread, and notifies unless it was there at the first login", () => {
+  const room = new Room(numbered("line", 5));
+  const announced = [];
+  room.model.onSkippedMention = (_, seq) => announced.push(seq);
+  room.model.onFrame({ details: { conversation: 1n, mentions: [2n, 7n] } });
+  room.model.onFrame({ skipped: { conversation: 1n, from: 1n, to: 5n } });
+  room.model.onFrame({ skipped: { conversation: 1n, from: 6n, to: 9n } });
+  assert.deepEqual([room.conversation.mentions, announced], [2, [7n]]);
+});

@@ -154,6 +154,18 @@ export function settle(stored, outcomes) {
 }
 
 /**
+ * Removes the accepted messages that have arrived in their rooms.
+ * @param {Outbox} stored
+ * @param {Outcome[]} unplaced All those that have not.
+ */
+export function keepUnplaced(stored, unplaced) {
+  stored.outbox = stored.outbox.filter(
+    (entry) => !entry.isAccepted || outcomeOf(unplaced, entry.number),
+  );
+  settle(stored, unplaced);
+}
+
+/**
  * Compares the outbox with the cluster's record of the device, at the start of a session. Returns
  * false if the cluster has lost acknowledged messages. Linked clusters may still have them, so
  * their numbers must not be used again, and the device is of no further use.
@@ -184,10 +196,7 @@ export function resume(stored, { lastNumber, unplaced, cluster }) {
   const isKnownCluster = stored.device.cluster && !isRestored && before.name === cluster.name;
   if (!isKnownCluster || nextNumber !== stored.device.nextNumber)
     stored.device = { ...stored.device, cluster, nextNumber };
-  stored.outbox = stored.outbox.filter(
-    (entry) => !entry.isAccepted || outcomeOf(unplaced, entry.number),
-  );
-  settle(stored, unplaced);
+  keepUnplaced(stored, unplaced);
   if (!isIntact) stored.outbox = stored.outbox.filter((entry) => !isKnown(entry));
   return isIntact;
 }

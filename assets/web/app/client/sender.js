@@ -10,6 +10,7 @@ import {
   confirmed,
   held,
   holdOverdue,
+  keepUnplaced,
   isUndecided,
   sendWindow,
   settle,
@@ -119,6 +120,17 @@ export class Sender {
       if (committed.length === 0) return;
       this.#emit({ type: "outbox", sent: committed.map(({ entry }) => entry.key) });
       this.pump();
+    });
+  }
+
+  /**
+   * The pushes of own messages may have been skipped.
+   * @param {Ack["outcomes"]} unplaced
+   */
+  onSkipped(unplaced) {
+    this.#step(async () => {
+      await this.#change((stored) => keepUnplaced(stored, unplaced));
+      this.#emit({ type: "outbox" });
     });
   }
 

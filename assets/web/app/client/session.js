@@ -191,13 +191,14 @@ export class Session {
 
   /** @param {ServerFrame} frame */
   #onFrame(frame) {
-    const { ack, busy, push, refused } = frame;
+    const { ack, busy, push, refused, skipped } = frame;
     const index = push?.index ?? ack?.position?.index ?? 0n;
     for (const position of this.cursor?.positions ?? []) {
       if (!this.isReadOnly && index > position.index) position.index = index;
     }
     this.#invitations.onFrame(frame);
     if (push) this.sender?.onPush(push.runs);
+    if (skipped?.unplaced) this.sender?.onSkipped(skipped.unplaced.outcomes);
     if (ack) this.sender?.onAck(ack);
     else if (busy) this.sender?.resendAfter(busy.retryAfterMs);
     else if (refused?.request === WARNING) this.#emit({ type: "warning", text: refused.text });

@@ -7,7 +7,7 @@ import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, Refusal, Role, explain } from "../protocol/codes.js";
 import { roomKey } from "./conversation.js";
 import { DraftStore } from "./draft-store.js";
-import { RETENTION_CHECK_MS } from "./history.js";
+import { RETENTION_CHECK_MS, fetchPage } from "./history.js";
 import { reactionKey } from "./message.js";
 import { Model } from "./model.js";
 import { READ_STEP, Timeline } from "./timeline.js";
@@ -238,8 +238,24 @@ export class Chat {
   #newModel(device, listed) {
     const model = new Model(device, listed);
     model.onNews = (conversation, message) => this.onNews(conversation, message);
+    model.onSkippedMention = (conversation, seq) => void this.#announce(model, conversation, seq);
     model.onUnsentMarker = (conversation) => this.#sendMarker(conversation);
     return model;
+  }
+
+  /**
+   * Fetches a message for its notification. If that fails, the list still counts it.
+   * @param {Model} model
+   * @param {Conversation} conversation
+   * @param {bigint} seq
+   */
+  async #announce(model, conversation, seq) {
+    const page = await fetchPage(this.read, conversation, seq, seq).catch(() => undefined);
+    const [message, ...changes] = page?.messages ?? [];
+    if (!message) return;
+    for (const change of changes) message.apply(change, true);
+    conversation.onMessage(message, model.me);
+    this.onNews(conversation, message);
   }
 
   /** @param {Conversation} conversation */

@@ -58,6 +58,8 @@ export class Conversation {
   displayed = 0n;
   /** Mentions seen in this tab, until the servers confirm that. @type {Map<bigint, "unsent" | "sent">} */
   seenHere = new Map();
+  /** How often the server has skipped messages. Each time, earlier ones may have changed. */
+  skips = 0;
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
   #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
@@ -270,7 +272,7 @@ export class Conversation {
   }
 
   /**
-   * Each session pushes the unread messages again.
+   * Each session pushes the newest unread messages again.
    * @param {Message} message
    * @param {string} me
    */
@@ -305,6 +307,19 @@ export class Conversation {
         to: oldest > this.#others.to ? oldest : this.#others.to,
       };
     }
+  }
+
+  /**
+   * The server pushes none of these messages. It has counted those of a room. In a direct
+   * conversation, all count as unread, although some may be changes or the user's own.
+   * @param {bigint} from
+   * @param {bigint} to
+   */
+  onSkipped(from, to) {
+    this.skips++;
+    if (to > this.lastSeq) this.lastSeq = to;
+    const count = Number(to - (from > this.read ? from - 1n : this.read));
+    if (!this.isRoom && count > 0) this.#others = { count: this.#others.count + count, to };
   }
 
   /** Forgets what is unread, before a new session reports it. */

@@ -53,6 +53,8 @@ export class Mentions {
   #source;
   /** A string says why the message could not be read. @type {WeakMap<Conversation, Map<bigint, Message | string>>} */
   #known = new WeakMap();
+  /** @type {WeakMap<Conversation, number>} */
+  #skips = new WeakMap();
   /** The ranges of the running round. @type {Range[]} */
   #reading = [];
   /** These ranges have changed while they were read, so the answer may be older. @type {WeakSet<Range>} */
@@ -97,6 +99,9 @@ export class Mentions {
 
   /** @param {Conversation} conversation */
   #knownIn(conversation) {
+    // Skipped messages may have edited or deleted the known ones.
+    if (this.#skips.get(conversation) !== conversation.skips) this.#known.delete(conversation);
+    this.#skips.set(conversation, conversation.skips);
     /** @type {Map<bigint, Message | string>} */
     const known = this.#known.get(conversation) ?? new Map();
     this.#known.set(conversation, known);

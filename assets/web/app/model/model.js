@@ -19,6 +19,8 @@ export class Model {
   people = new People();
   /** Gets each pushed message once. @type {(conversation: Conversation, message: Message) => void} */
   onNews = () => {};
+  /** @type {(conversation: Conversation, seq: bigint) => void} */
+  onSkippedMention = () => {};
   /** A marker that the server lacks, as after reading without a majority. @type {(conversation: Conversation) => void} */
   onUnsentMarker = () => {};
   /** They get all pushes, also repeated ones. @type {Set<(conversation: Conversation, messages: Message[]) => void>} */
@@ -150,7 +152,8 @@ export class Model {
   }
 
   /** @param {ServerFrame} frame */
-  onFrame({ conversations, details, push, marked, people, presence, features, unnotified }) {
+  onFrame(frame) {
+    const { conversations, details, push, marked, people, presence, features, unnotified } = frame;
     if (features) this.features = features.features;
     for (const info of conversations?.conversations ?? []) this.#describe(info);
     if (details) {
@@ -159,6 +162,7 @@ export class Model {
       else this.#earlyDetails.set(details.conversation, details);
     }
     if (unnotified) this.unnotified.push(unnotified);
+    if (frame.skipped) this.#onSkipped(frame.skipped);
     if (push) this.onRuns(push.runs);
     for (const { conversation: id, user, read } of marked?.marks ?? []) {
       const conversation = this.#byId.get(id);
@@ -187,6 +191,17 @@ export class Model {
       conversation.timeline?.onPush(messages);
       for (const watch of this.watchers) watch(conversation, messages);
     }
+  }
+
+  /** @param {import("../generated.js").Skipped} skipped */
+  #onSkipped({ conversation: id, from, to }) {
+    const conversation = this.#byId.get(id);
+    if (!conversation) return;
+    conversation.onSkipped(from, to);
+    conversation.timeline?.onSkipped(to);
+    // The newest skipped mention notifies like a pushed one.
+    const mention = conversation.unseenMentions.findLast((seq) => from <= seq && seq <= to);
+    if (mention && mention > conversation.announced) this.onSkippedMention(conversation, mention);
   }
 
   /** @param {string} key */

@@ -40,6 +40,9 @@ export class Timeline extends MessageRange {
   #goal = { kind: "end" };
   /** @type {Activity} */
   #activity = "idle";
+  /** The last read of a whole range has brought, or will bring, all changes up to this seq. */
+  #replacedAsOf = 0n;
+  #skippedTo = 0n;
   /** The answer to `readEarly`, until it is used. @type {Promise<ServerFrame> | undefined} */
   #early;
 
@@ -85,6 +88,12 @@ export class Timeline extends MessageRange {
     this.detached.clear();
     if (this.#activity === "resting") this.#activity = "idle";
     this.#reread(this.isFollowing && this.isReaderAtEnd);
+    this.#advance();
+  }
+
+  /** @param {bigint} to The messages up to this seq are not pushed, and may have changed others. */
+  onSkipped(to) {
+    this.#skippedTo = to;
     this.#advance();
   }
 
@@ -165,6 +174,11 @@ export class Timeline extends MessageRange {
     if (this.#moveInCopy()) return;
     if (this.#early) return this.#useEarly(this.#early);
     const { lastSeq } = this.#conversation;
+    // A running read ends first, or frequent skips on a slow connection would let none finish.
+    if (this.#activity === "idle" && this.#replacedAsOf < this.#skippedTo) {
+      this.detached.clear();
+      this.#reread(this.isFollowing && this.isReaderAtEnd);
+    }
     const isBehind = this.isFollowing && this.to < lastSeq;
     if (isBehind && this.isReaderAtEnd && lastSeq - this.to > PAGE) this.#reread(true);
     const goal = this.#goal;
@@ -177,7 +191,10 @@ export class Timeline extends MessageRange {
     const isEnd = goal.kind === "end" || goal.from > lastSeq;
     const from = isEnd ? lastSeq - PAGE + 1n : goal.from;
     const to = isEnd ? lastSeq : goal.to;
-    const fetch = () => this.#fetch(from, to);
+    const fetch = () => {
+      this.#replacedAsOf = lastSeq;
+      return this.#fetch(from, to);
+    };
     this.#read(fetch, (page) => {
       if (this.#goal === goal) this.#moveTo(page, to >= lastSeq);
     });
@@ -227,6 +244,7 @@ export class Timeline extends MessageRange {
       if (seq && messages[0]?.seq === from && from <= seq && seq <= to)
         this.#moveTo({ from, to, messages }, to === lastSeq);
     };
+    this.#replacedAsOf = lastSeq;
     this.#read(() => early, use);
   }
 

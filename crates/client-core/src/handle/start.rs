@@ -103,6 +103,9 @@ impl Client {
         let tasks = TaskTracker::new();
         let end = Arc::new(shared.stop.clone().drop_guard());
         let mut cached = shared.recent.as_ref().map(RecentCache::events).unwrap_or_default();
+        if options.is_newest_first {
+            cached.extend(shared.recent.iter().flat_map(RecentCache::skip_events));
+        }
         if !options.reads_invitations {
             remove_invitations(&mut cached);
         }
@@ -146,9 +149,8 @@ fn start_positions(
     }
 }
 
-/// Describes how the cluster is searched for if that might lead to another one than last time;
-/// otherwise empty.
-fn found_by(config: &ClientConfig, device: &Device) -> String {
+/// Describes how the cluster is searched for. `None` if that leads to the device's own cluster.
+fn found_by(config: &ClientConfig, device: &Device) -> Option<String> {
     let Finding { servers, cluster, .. } = &config.finding;
     let state = config.state_dir.as_deref();
     let last =
@@ -157,7 +159,10 @@ fn found_by(config: &ClientConfig, device: &Device) -> String {
     let same = own && servers.iter().all(|server| last.servers.contains(server));
     let servers = if same { String::new() } else { servers.join(" ") };
     let named = cluster.as_ref().filter(|name| !own || **name != last.name);
-    [servers, named.cloned().unwrap_or_default()].join(" ").trim().to_owned()
+    if same && named.is_none() {
+        return None;
+    }
+    Some([servers, named.cloned().unwrap_or_default()].join(" ").trim().to_owned())
 }
 
 /// Saves positions and recent conversations at regular intervals, for the next process.

@@ -11,7 +11,7 @@ use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
-    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, Reply, RoomInfo,
+    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, Reply, RoomInfo, Unplaced,
 };
 
 impl Session {
@@ -26,7 +26,13 @@ impl Session {
                 if self.inbox.is_for_screen() {
                     self.log_entries.on_push(&runs, index);
                 }
+                let (reports, runs): (Vec<_>, _) =
+                    runs.into_iter().partition(|run| self.is_skipped_report(run));
+                reports.into_iter().for_each(|run| self.event(ClientEvent::Messages(run)));
                 self.on_runs(now, runs);
+            }
+            Reply::Skipped { conversation, to, unplaced, .. } if self.is_newest_first => {
+                self.on_skipped(now, conversation, to, unplaced);
             }
             Reply::Ack(ack) => self.on_ack(now, &ack),
             Reply::Marked(marks) => marks.into_iter().for_each(|mark| self.on_marked(mark)),
@@ -65,6 +71,24 @@ impl Session {
             }
             answer => self.on_answer(now, answer),
         }
+    }
+
+    fn on_skipped(&mut self, now: u64, id: ConversationId, to: Seq, unplaced: Option<Unplaced>) {
+        let mut runs = Vec::new();
+        if let Some(seqs) = self.inbox.skip(now, id, to, &mut runs) {
+            self.event(ClientEvent::Skipped { conversation: id, seqs });
+        }
+        self.pass_on(now, runs);
+        // A read-only server may be behind, and lack messages that were accepted.
+        if let Some(Unplaced { outcomes }) = unplaced.filter(|_| !self.is_read_only) {
+            self.out.push_back(Output::RoomOutcomes(RoomOutcomes { outcomes, is_complete: true }));
+        }
+    }
+
+    /// The only messages that a server pushes after it has skipped them.
+    fn is_skipped_report(&self, run: &Run) -> bool {
+        matches!(&run.bodies[..], [body] if body.metadata().is_unanswered)
+            && self.inbox.was_skipped(run.conversation, run.first_seq)
     }
 
     fn on_ready(&mut self, now: u64, ready: Ready) {
@@ -148,7 +172,12 @@ impl Session {
         let last = info.last_seq;
         self.marks.learn(id, markers);
         self.event(ClientEvent::Conversation(info));
-        self.inbox.add_conversation(now, id, StartSeqs::after(markers.read), last);
+        let mut begin = StartSeqs::after(markers.read);
+        if self.is_newest_first && self.phase == Phase::Resuming {
+            // It may have begun while this client slept, and have been read on another device.
+            begin.new = begin.unread;
+        }
+        self.inbox.add_conversation(now, id, begin, last);
     }
 
     fn on_room(&mut self, now: u64, info: ConversationInfo, room: &RoomInfo) {
@@ -164,7 +193,10 @@ impl Session {
         self.marks.learn(id, MarkerPair { delivered: read, read });
         // The server pushes only the last unread messages. The screen loads the others on demand.
         let unread = if self.inbox.is_for_screen() { room.pushed_from } else { read.next() };
-        let begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
+        let mut begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
+        if self.is_newest_first {
+            begin = StartSeqs { unread: room.pushed_from, new: room.pushed_from, ..begin };
+        }
         self.inbox.add_conversation(now, id, begin, last);
     }
 
@@ -285,6 +317,10 @@ impl Session {
     fn insert(&mut self, now: u64, run: Run) {
         let mut runs = Vec::new();
         self.inbox.insert(now, run, &mut runs);
+        self.pass_on(now, runs);
+    }
+
+    fn pass_on(&mut self, now: u64, runs: Vec<Run>) {
         for run in runs {
             self.presence.on_run(now, &run);
             if run.sender == self.user {

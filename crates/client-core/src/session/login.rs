@@ -47,6 +47,7 @@ impl Session {
             | ClientFeatures::MUST_PAGE
             | self.presence.features();
         features.set(ClientFeatures::INVITATIONS, self.reads_invitations);
+        features.set(ClientFeatures::NEWEST_FIRST, self.is_newest_first);
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {
             min: wire::VERSION,

@@ -17,6 +17,7 @@ mod search;
 mod session;
 #[cfg(target_os = "linux")]
 mod sites;
+mod skips;
 mod written;
 
 /// Runs `case` for many seeds. `RUSTCHAT_SEED=N` runs one; `RUSTCHAT_SEEDS=N` sets how many.

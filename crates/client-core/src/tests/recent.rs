@@ -72,7 +72,7 @@ fn run(id: u64, first_seq: u64, count: u64) -> Run {
 }
 
 fn open(path: &Path, generation: u64) -> RecentCache {
-    RecentCache::open(path, Some(Generation { cluster: WEST, number: generation }), String::new())
+    RecentCache::open(path, Some(Generation { cluster: WEST, number: generation }), None)
 }
 
 /// Returns the texts of a conversation, which must not have gaps.

@@ -42,22 +42,7 @@ async fn read(
     user: UserId,
     query: Query,
 ) -> Result<QueryResult, HistoryError> {
-    let readable = |id| {
-        state.read(|r| match r.state.visibility(user, id) {
-            Ok(visibility) => {
-                let first = visibility.first_seq().max(r.state.removed_upto(id) + 1);
-                let last = r.state.last_seq(id).unwrap_or_default();
-                Readable { history, id, visibility, first, last }
-            }
-            Err(_) => Readable {
-                history,
-                id,
-                visibility: Visibility::All,
-                first: Seq::FIRST,
-                last: Seq::ZERO,
-            },
-        })
-    };
+    let readable = |id| Readable::new(history, state, user, id);
     let mut answer = QueryResult::default();
     match query {
         Query::SeqsAt(position) => {
@@ -117,7 +102,7 @@ async fn own_note(
 }
 
 /// The seqs `first..=last` of a conversation.
-struct Readable<'a> {
+pub(crate) struct Readable<'a> {
     history: &'a History,
     id: ConversationId,
     visibility: Visibility,
@@ -131,7 +116,41 @@ enum Direction {
     Newer,
 }
 
-impl Readable<'_> {
+impl<'a> Readable<'a> {
+    pub(crate) fn new(
+        history: &'a History,
+        state: &StateReader,
+        user: UserId,
+        id: ConversationId,
+    ) -> Self {
+        state.read(|r| match r.state.visibility(user, id) {
+            Ok(visibility) => {
+                let first = visibility.first_seq().max(r.state.removed_upto(id) + 1);
+                let last = r.state.last_seq(id).unwrap_or_default();
+                Self { history, id, visibility, first, last }
+            }
+            Err(_) => Self {
+                history,
+                id,
+                visibility: Visibility::All,
+                first: Seq::FIRST,
+                last: Seq::ZERO,
+            },
+        })
+    }
+
+    /// Narrows it to a range.
+    pub(crate) fn within(self, seqs: SeqRange) -> Self {
+        Self { first: self.first.max(seqs.from), last: self.last.min(seqs.to), ..self }
+    }
+
+    /// The messages that were committed in this millisecond, each as a run of its own.
+    pub(crate) async fn committed_at(&self, time_ms: u64) -> Result<Vec<Run>, HistoryError> {
+        let before = self.last_where(|at_ms, _| at_ms < time_ms).await?;
+        let last = self.last_where(|at_ms, _| at_ms <= time_ms).await?;
+        self.messages(before + 1, last).await
+    }
+
     /// The messages in a range, each as a run of its own.
     async fn messages(&self, from: Seq, to: Seq) -> Result<Vec<Run>, HistoryError> {
         let mut from = from.max(self.first);

@@ -1,12 +1,13 @@
 //! Tracks what a session has pushed in each conversation. New messages are pushed as they arrive.
 //! After a gap, messages are read from the store, page by page, as fast as the client reads them.
-//! Sans-IO.
+//! For an interactive client, the older part of a long backlog is skipped. Sans-IO.
 
+use super::backlog::{Gap, fair_share, keep_newest};
 use super::describe::{Viewer, describe, info, with_start};
-use crate::history::PageRequest;
+use crate::history::{PageRequest, Pushes};
 use crate::hub::Posted;
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::rooms::ListedRoom;
@@ -25,16 +26,25 @@ struct PushPosition {
     /// Up to this seq the device's own messages are pushed too: the client may lack them.
     echo: Seq,
     visibility: Visibility,
+    /// The last seq in the room's last description. `None` in a direct conversation.
+    described: Option<Seq>,
+    /// The last attempt to read a page has failed, because its replicas did not answer.
+    is_blocked: bool,
 }
 
 impl PushPosition {
     const fn new(sent: Seq, last: Seq, echo: Seq) -> Self {
-        Self { sent, last, echo, visibility: Visibility::All }
+        Self { sent, last, echo, visibility: Visibility::All, described: None, is_blocked: false }
     }
 
-    /// Skips what a member may not see. They may have left and joined again without this session
-    /// noticing.
-    fn restrict(&mut self, listed: ListedRoom<'_>) {
+    fn gap(&self) -> Gap {
+        Gap { messages: self.last.since(self.sent), is_direct: self.described.is_none() }
+    }
+
+    /// Notes that the client is sent a description of the room, and skips what the member may not
+    /// see. They may have left and joined again without this session noticing.
+    fn on_described(&mut self, listed: ListedRoom<'_>) {
+        self.described = Some(listed.room.row.last_seq);
         self.visibility = Listed::Room(listed).visibility();
         self.sent = self.sent.max(self.visibility.first_seq() - 1);
     }
@@ -56,6 +66,15 @@ struct ConversationScan {
     after: Option<ConversationId>,
 }
 
+/// Messages that will not be pushed. The client must be told before the next push.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Skip {
+    pub conversation: ConversationId,
+    pub seqs: SeqRange,
+    /// The conversation is a room whose last description has not counted all of these messages.
+    pub needs_description: bool,
+}
+
 /// The progress of one session's pushes.
 #[derive(Debug, Default)]
 pub(super) struct Delivery {
@@ -65,6 +84,14 @@ pub(super) struct Delivery {
     with_rooms: bool,
     /// The client reads the rooms to which the user is invited.
     pub with_invitations: bool,
+    /// The client wants the newest messages first, and fetches skipped ones on demand.
+    pub is_newest_first: bool,
+    skips: Vec<Skip>,
+    /// The backlog has grown since it was last shortened.
+    has_grown: bool,
+    /// The most messages that the shortened backlog has had since the client was last up to date.
+    /// They share [`limits::CATCH_UP_BYTES`].
+    peak_backlog: u64,
     received: BTreeMap<ConversationId, Seq>,
     positions: BTreeMap<ConversationId, PushPosition>,
     /// Conversations with messages that were not pushed.
@@ -73,8 +100,8 @@ pub(super) struct Delivery {
     unwritten: BTreeSet<ConversationId>,
     /// Lagging conversations whose next page is on servers that do not answer.
     unreachable: BTreeSet<ConversationId>,
-    /// The conversation whose page is being read. `turn` is where the round robin continues.
-    reading: Option<ConversationId>,
+    /// The page that is being read. `turn` is where the round robin continues.
+    reading: Option<PageRequest>,
     turn: ConversationId,
     scan: Option<ConversationScan>,
     /// Changed markers to send, merged: up to which seq a user has received and read.
@@ -177,7 +204,7 @@ impl Delivery {
             // The client learns the seqs of its own messages from the push.
             position.echo = Seq::MAX;
         }
-        position.restrict(listed);
+        position.on_described(listed);
         position.sent + 1
     }
 
@@ -186,8 +213,47 @@ impl Delivery {
         let position = self.positions.entry(id).or_insert(fresh);
         position.last = position.last.max(last);
         if position.sent < position.last {
-            self.lagging.insert(id);
+            self.fall_behind(id);
         }
+    }
+
+    fn fall_behind(&mut self, id: ConversationId) {
+        if self.lagging.is_empty() {
+            self.peak_backlog = 0;
+        }
+        self.lagging.insert(id);
+        self.has_grown = true;
+    }
+
+    /// Skips the oldest messages of an interactive client's backlog, until the rest fits the budget.
+    pub(super) fn shorten_backlog(&mut self) {
+        let may_skip = self.is_newest_first && self.reading.is_none();
+        if !may_skip || !std::mem::take(&mut self.has_grown) {
+            return;
+        }
+        let lagging = self.lagging.iter().filter_map(|id| Some((*id, *self.positions.get(id)?)));
+        let lagging: Vec<_> = lagging.collect();
+        let gaps: Vec<Gap> = lagging.iter().map(|(_, position)| position.gap()).collect();
+        let share = fair_share(&gaps);
+        for (id, position) in lagging {
+            self.skip_to(id, position.last.saturating_sub(position.gap().kept(share)));
+        }
+        self.peak_backlog = self.peak_backlog.max(gaps.iter().map(|gap| gap.kept(share)).sum());
+    }
+
+    /// Skips the messages up to this seq that were not pushed yet.
+    fn skip_to(&mut self, conversation: ConversationId, to: Seq) {
+        let Some(position) = self.positions.get_mut(&conversation).filter(|it| it.sent < to) else {
+            return;
+        };
+        let seqs = SeqRange::new(position.sent + 1, to);
+        let needs_description = position.described.is_some_and(|described| described < to);
+        position.sent = to;
+        self.skips.push(Skip { conversation, seqs, needs_description });
+    }
+
+    pub(super) fn take_skips(&mut self) -> Vec<Skip> {
+        std::mem::take(&mut self.skips)
     }
 
     /// Handles a changed room. Returns the first seq to push if the room must be sent to the client
@@ -207,14 +273,15 @@ impl Delivery {
         let first = before_arrival(listed);
         let echo = if listed.room.row.original.is_some() { Seq::MAX } else { first };
         let position = self.positions.entry(id).or_insert(PushPosition::new(first, first, echo));
-        position.restrict(listed);
+        position.on_described(listed);
         // Messages since the user joined follow as events. An invitee may have earlier ones to read.
         let earlier = member.attention().invitation.as_ref().map(|_| listed.room.row.last_seq);
         position.last = position.last.max(position.sent).max(earlier.unwrap_or_default());
-        if position.sent < position.last {
-            self.lagging.insert(id);
+        let PushPosition { sent, last, .. } = *position;
+        if sent < last {
+            self.fall_behind(id);
         }
-        Some(position.sent + 1)
+        Some(sent + 1)
     }
 
     /// Stops pushing the rooms that the user has left without this session noticing. Returns them.
@@ -231,6 +298,10 @@ impl Delivery {
     /// Stops pushing a room that the user has left.
     fn forget(&mut self, id: ConversationId) {
         self.positions.remove(&id);
+        self.clear_backlog(id);
+    }
+
+    fn clear_backlog(&mut self, id: ConversationId) {
         self.lagging.remove(&id);
         self.unwritten.remove(&id);
         self.unreachable.remove(&id);
@@ -259,6 +330,7 @@ impl Delivery {
     /// Handles new messages. Returns the push if it directly follows the last one, and the user may
     /// see all of it.
     pub(super) fn on_posted(&mut self, posted: Posted) -> Option<Bytes> {
+        self.bypass_blocked(&posted);
         // If the conversation is not listed yet, the listing will find these messages in the state.
         let position = self.positions.get_mut(&posted.conversation)?;
         position.last = position.last.max(posted.last_seq);
@@ -278,8 +350,23 @@ impl Delivery {
                 return posted.push;
             }
         }
-        self.lagging.insert(posted.conversation);
+        self.fall_behind(posted.conversation);
         None
+    }
+
+    /// An interactive client's new messages do not wait for a backlog whose replicas are down.
+    fn bypass_blocked(&mut self, posted: &Posted) {
+        let id = posted.conversation;
+        if self.is_newest_first
+            && self.scan.is_none()
+            && let Some(position) = self.positions.get_mut(&id)
+            && position.is_blocked
+            && position.last < posted.first_seq
+        {
+            position.is_blocked = false;
+            self.skip_to(id, posted.first_seq.previous());
+            self.clear_backlog(id);
+        }
     }
 
     /// Handles delivered and read markers that moved.
@@ -326,28 +413,42 @@ impl Delivery {
         let next = self.lagging.range(after).find(able);
         let id = *next.or_else(|| self.lagging.iter().find(able))?;
         let position = self.positions.get(&id)?;
-        self.reading = Some(id);
         self.turn = id;
-        Some(PageRequest {
+        self.reading = Some(PageRequest {
             conversation: id,
             from: position.sent + 1,
             to: position.last,
             device: self.device,
             echo: position.echo,
             visibility: position.visibility,
-        })
+        });
+        self.reading
     }
 
-    /// Notes that messages up to `upto` were read. Returns how many of these seqs are to be sent: 0
-    /// if the user has left the room meanwhile.
-    pub(super) fn on_page(&mut self, conversation: ConversationId, upto: Seq) -> u64 {
-        self.reading = None;
-        let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
-        if upto <= position.sent {
+    /// Ends the running read. Returns its request, unless its conversation has moved on meanwhile,
+    /// or the user has left the room.
+    fn end_read(&mut self) -> Option<PageRequest> {
+        let request = self.reading.take()?;
+        let position = self.positions.get(&request.conversation)?;
+        (position.sent + 1 == request.from).then_some(request)
+    }
+
+    /// Handles a page that was read, and removes from it what an interactive client skips. Returns
+    /// how many seqs are to be sent; if 0, the page is to be dropped.
+    pub(super) fn on_page(&mut self, page: &mut Pushes) -> u64 {
+        let Some(request) = self.end_read() else { return 0 };
+        let conversation = request.conversation;
+        let upto = page.upto;
+        if upto < request.from {
             // The messages are applied, but not in the store yet. `Posted` follows when they are.
             self.unwritten.insert(conversation);
             return 0;
         }
+        if self.is_newest_first {
+            self.shorten_page(request, page);
+        }
+        let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
+        position.is_blocked = false;
         let seqs = upto.since(position.sent);
         position.sent = upto;
         position.last = position.last.max(upto);
@@ -355,6 +456,18 @@ impl Delivery {
             self.lagging.remove(&conversation);
         }
         seqs
+    }
+
+    /// Skips the oldest messages of a page that exceeds its conversation's share of the bytes.
+    fn shorten_page(&mut self, request: PageRequest, page: &mut Pushes) {
+        let messages = request.to.next().since(request.from);
+        let share = limits::CATCH_UP_BYTES as u64 * messages / self.peak_backlog.max(messages);
+        let share = usize::try_from(share).unwrap_or(usize::MAX);
+        if let Some(first_kept) = keep_newest(&mut page.encoded, share) {
+            // If the page was full, the share is left to the newer messages of the next one.
+            let skipped = if page.upto < request.to { page.upto } else { first_kept.previous() };
+            self.skip_to(request.conversation, skipped);
+        }
     }
 
     /// Whether a page was not in the store yet.
@@ -369,8 +482,12 @@ impl Delivery {
 
     /// Sets a conversation aside, because no server that holds its next page answers.
     pub(super) fn on_unreachable(&mut self, conversation: ConversationId) {
-        self.reading = None;
-        self.unreachable.insert(conversation);
+        if self.end_read().is_some()
+            && let Some(position) = self.positions.get_mut(&conversation)
+        {
+            position.is_blocked = true;
+            self.unreachable.insert(conversation);
+        }
     }
 
     /// Allows another attempt for the conversations that were set aside.

@@ -52,6 +52,7 @@ impl Session {
         let mut delivery =
             Box::new(Delivery::new(account.user, account.device, received, with_rooms));
         delivery.with_invitations = self.knows(ClientFeatures::INVITATIONS);
+        delivery.is_newest_first = self.is_newest_first();
         self.phase = Phase::Starting { account, delivery };
         if self.presence.is_subscribed {
             // Before the members of the conversations are looked up, so that no change is missed.
@@ -82,7 +83,11 @@ impl Session {
             }
             return true;
         }
-        match delivery.page() {
+        delivery.shorten_backlog();
+        if self.send_skips() {
+            return true;
+        }
+        match self.phase.delivery().and_then(Delivery::page) {
             Some(page) => {
                 self.ask(Query::Page(page));
                 true
@@ -365,14 +370,15 @@ impl Session {
     ) {
         let Phase::Live(live) = &mut self.phase else { return };
         match result {
-            Ok(Pushes { encoded, upto }) => {
-                let seqs = live.delivery.on_page(conversation, upto);
+            Ok(mut page) => {
+                let seqs = live.delivery.on_page(&mut page);
                 if live.delivery.has_unwritten() {
                     live.read_again = Some(now + STORE_RETRY);
                 }
+                self.send_skips();
                 if seqs > 0 {
                     self.pushed += seqs;
-                    encoded.into_iter().for_each(|push| self.send_encoded(push));
+                    page.encoded.into_iter().for_each(|push| self.send_encoded(push));
                 }
             }
             Err(Failure::NoHolder) => {

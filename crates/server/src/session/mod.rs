@@ -4,6 +4,7 @@
 mod account;
 mod annotate;
 mod audit;
+mod backlog;
 mod delivery;
 mod describe;
 mod details;
@@ -33,11 +34,13 @@ mod search;
 mod send_window;
 pub(super) mod services;
 mod signature;
+mod skips;
 mod subscriptions;
 pub(super) mod task;
 #[cfg(test)]
 mod tests;
 mod threads;
+mod unanswered;
 mod warnings;
 
 pub(crate) use output::Failure;
@@ -277,6 +280,8 @@ impl Session {
                 self.close_with("this server is behind: try another one")
             }
             QueryResult::Page(conversation, result) => self.on_page(conversation, result, now),
+            QueryResult::UnansweredReports(Some(push)) => self.send_encoded(push),
+            QueryResult::UnansweredReports(None) => {}
             QueryResult::Outcomes(result) => self.on_outcomes(result, now),
             QueryResult::Futile(result) => self.on_futile(result, now),
             QueryResult::NewPassword { request, keep_devices, result } => {
@@ -302,6 +307,7 @@ impl Session {
                     let messages = posted.last_seq.next().since(posted.first_seq);
                     let push =
                         self.phase.delivery().and_then(|delivery| delivery.on_posted(posted));
+                    self.send_skips();
                     if let Some(push) = push {
                         self.pushed += messages;
                         self.send_encoded(push);

@@ -8,7 +8,7 @@ use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
 use rustchat_chat::command::{Advance, Command, SessionRef};
-use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_wire::files::{FileRange, UploadPart};
 use rustchat_wire::message::{Challenge, ChangePassword, Fetch, OutcomeRun, Reply, ServerAddress};
@@ -101,6 +101,14 @@ pub(crate) enum Query {
     Applied(LogIndex),
     /// Messages from the store.
     Page(PageRequest),
+    /// The reports among skipped messages that nobody acknowledged the user's urgent messages, which
+    /// ended at these times.
+    UnansweredReports {
+        user: UserId,
+        conversation: ConversationId,
+        seqs: SeqRange,
+        ended_ms: Vec<u64>,
+    },
     /// The outcomes of a device's messages `from..=to`.
     Outcomes {
         device: DeviceId,
@@ -245,6 +253,8 @@ pub(crate) enum QueryResult {
     Applied(bool),
     /// To `Page`.
     Page(ConversationId, Result<Pushes, Failure>),
+    /// To `UnansweredReports`: an encoded push, if there are any and they could be read.
+    UnansweredReports(Option<Bytes>),
     /// To `Outcomes`.
     Outcomes(Result<Outcomes, Failure>),
     /// To `Futile`.

@@ -82,6 +82,13 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
             let pages = retained_page(&queries.history, &queries.server.state, request).await;
             QueryResult::Page(conversation, pages.map_err(failed))
         }
+        Query::UnansweredReports { user, conversation, seqs, ended_ms } => {
+            let state = &queries.server.state;
+            let reader = (user, conversation);
+            let push = super::unanswered::reports(&queries.history, state, reader, seqs, ended_ms);
+            // Boxed, because it would enlarge every query of every session.
+            QueryResult::UnansweredReports(Box::pin(push).await.map_err(failed).ok().flatten())
+        }
         Query::Outcomes { device, from, to } => {
             let state = &queries.server.state;
             let outcomes = outcomes(&queries.history, state, device, from, to).await;

@@ -9,7 +9,7 @@ use super::services::SessionServices;
 use super::{Entrance, Output, PeerKind, Session};
 use crate::disk_full::{DiskFullNotices, has_deletion};
 use crate::history::History;
-use crate::hub::SessionEvents;
+use crate::hub::{SessionEvent, SessionEvents};
 use crate::listener::{Connection, Permits, close};
 use crate::login_limits::{Eviction, LoginPermit};
 use crate::placement::Dismissal;
@@ -35,6 +35,8 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 /// Frames or deliveries that are handled in a row before the socket is written again.
 const BATCH: usize = 16;
+/// See [`SessionTask::takes_events`]. Leaves room for a page in addition to a full buffer.
+const EVENT_OUT_BYTES: usize = 2 * limits::SESSION_OUT_BYTES + limits::PAGE_BYTES;
 /// Time for a disconnected client to read its last message.
 pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
@@ -146,6 +148,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         while !self.closing {
             let has_capacity = self.writer.pending() < limits::SESSION_OUT_BYTES;
             let tick = self.next_tick(has_capacity);
+            let takes_events = self.takes_events();
             self.track_reading(has_capacity);
             tokio::select! {
                 () = stop.cancelled() => self.session.on_shutdown(),
@@ -164,7 +167,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
                     Some(frame) => self.push_encoded(frame),
                     None => self.search = None,
                 },
-                delivery = self.driver.mailbox.next(has_capacity) => if let Some(delivery) = delivery {
+                delivery = self.driver.mailbox.next(takes_events) => if let Some(delivery) = delivery {
                     let next = |task: &mut Self| Ok(task.driver.mailbox.try_next());
                     self.handle_batch(delivery, next, |task, it| Ok(task.on_delivery(it)))?;
                 },
@@ -188,6 +191,14 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
             self.count_pending_bytes();
         }
         Ok(())
+    }
+
+    /// An interactive client's events are also handled while the output buffer is full. Its messages
+    /// then become a backlog that can be skipped, instead of a queue in front of the newest ones.
+    fn takes_events(&self) -> bool {
+        let is_newest_first = self.session.is_newest_first();
+        let limit = if is_newest_first { EVENT_OUT_BYTES } else { limits::SESSION_OUT_BYTES };
+        self.writer.pending() < limit
     }
 
     /// Tells the client why it is disconnected. An evicted client is not waited for, since its slot
@@ -280,11 +291,18 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     }
 
     /// Returns whether the session can take another delivery.
-    fn on_delivery(&mut self, delivery: SessionEvents) -> bool {
+    fn on_delivery(&mut self, mut delivery: SessionEvents) -> bool {
         if self.driver.mailbox.ending().is_some() {
             // Events after the end of this session are not for it.
             self.check_flags();
             return false;
+        }
+        if self.writer.pending() >= limits::SESSION_OUT_BYTES {
+            for event in &mut delivery.events {
+                if let SessionEvent::Posted(posted) = event {
+                    posted.push = None;
+                }
+            }
         }
         self.session.on_events(delivery, Instant::now());
         self.act();

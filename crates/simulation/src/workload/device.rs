@@ -96,6 +96,8 @@ impl Device {
             (registers && one_in(2)).then(|| format!("{INVITATION}{}", self.person));
         let presence = PresenceSettings { visible: true, others: one_in(2) };
         let options = StartOptions::new().presence(presence).read_in_outage(!one_in(4));
+        // Like the terminal client, which also asks for the presence of others.
+        let options = options.newest_first(presence.others);
         let servers = config.finding.servers.clone();
         let (client, mut events) = Client::start_with(config, &options).unwrap();
         client.watch_people();
@@ -204,6 +206,10 @@ impl Device {
                 }
             }
             ClientEvent::Messages(run) => self.on_push(reader, process, &run),
+            ClientEvent::Skipped { conversation, seqs } => {
+                note!("{} skips c{}#{}-{}", self.label(), conversation.0, seqs.from, seqs.to);
+                process.pushed.insert(conversation.0, seqs.to.0);
+            }
             ClientEvent::Queued(outgoing) => process.queued.extend(numbered(&outgoing)),
             ClientEvent::Renumbered(all) => {
                 process.queued = all.iter().filter_map(numbered).collect()
@@ -263,6 +269,11 @@ impl Device {
         // A client takes the messages that it has sent from its outbox.
         if run.device != process.client.device() {
             Reader { floor: process.started, ..reader }.check_run("push", run);
+        }
+        // A skipped report about an urgent message arrives out of order.
+        let is_report = run.bodies.iter().all(|body| body.metadata().is_unanswered);
+        if is_report && process.pushed.get(&id).is_some_and(|last| run.last_seq().0 <= *last) {
+            return;
         }
         let Some(last) = process.pushed.insert(id, run.last_seq().0) else { return };
         let model = reader.world.model.borrow();

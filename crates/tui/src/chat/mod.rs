@@ -111,6 +111,8 @@ impl Chat {
         // Local data is shown before any server answers.
         let start = StartOptions::new()
             .recent(true)
+            // Plain mode prints every message, in order.
+            .newest_first(!plain)
             .read_in_outage(true)
             .presence(presence_settings(&memory));
         let start = start

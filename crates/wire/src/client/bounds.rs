@@ -83,4 +83,5 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[46, 2], limits::RUNS_PER_FRAME, "number of threads"),
     Bound::new(&[46, 2, 5], limits::RUNS_PER_FRAME, "number of writers"),
     Bound::new(&[47, 3], limits::STATUS_ITEMS, "number of people"),
+    Bound::new(&[48, 4, 1], limits::RUNS_PER_FRAME, "number of outcomes"),
 ];

@@ -8,8 +8,8 @@ use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
     NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, ReplyCount, ReplyCounts,
-    SubscriptionInfo, TeamInfo, Thread, Unlisted, UnreachedInfo, UrgentInfo, UrgentRecipient,
-    WARNING, Welcome, Where,
+    SubscriptionInfo, TeamInfo, Thread, Unlisted, Unplaced, UnreachedInfo, UrgentInfo,
+    UrgentRecipient, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;
@@ -60,6 +60,7 @@ conversion!(enum Reply = Frame {
     Thread(thread: _) = Thread,
     ReplyCounts(counts: _) = ReplyCounts,
     Unnotified { conversation: _, text, invitees } = Unnotified(pb::Unnotified),
+    Skipped { conversation: _, from: _, to: _, unplaced: _ } = Skipped(pb::Skipped),
 } to_pb {
     Self::UploadRefused { request, refusal } => {
         Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
@@ -119,6 +120,8 @@ conversion!(struct Where = pb::Where {
 
 conversion!(struct Ready = pb::Ready { sends: _, window, window_bytes, cursor: or_default });
 conversion!(struct (Group, u64) = pb::SendState (group: narrow("group"), last_number));
+
+conversion!(struct Unplaced = pb::Unplaced { outcomes: _ });
 
 conversion!(struct Thread = pb::Thread {
     request,

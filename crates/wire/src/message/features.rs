@@ -25,6 +25,8 @@ bitflags::bitflags! {
         /// It reads the rooms to which the user is invited, and offers to invite those whom a
         /// mention did not reach.
         const INVITATIONS = 2048;
+        /// It wants the newest messages first, so the server may skip a backlog.
+        const NEWEST_FIRST = 4096;
     }
 
     /// The features in a server's welcome.

@@ -28,6 +28,6 @@ pub use push::{
 pub use reply::Reply;
 pub(crate) use request::{NO_REQUEST, WARNING};
 pub use request::{Request, is_request_number, next_request_number};
-pub use sends::{Ack, OutcomeRun, SendRun};
+pub use sends::{Ack, OutcomeRun, SendRun, Unplaced};
 pub use session::{Challenge, ClusterState, Cursor, Hello, Purpose, Ready, Welcome, Where};
 pub use threads::{CountReplies, FetchThread, ReplyCount, ReplyCounts, Thread};

@@ -5,7 +5,7 @@ use super::conversations::{ConversationInfo, Details, MarkEntry, Member};
 use super::features::ServerFeatures;
 use super::history::Matches;
 use super::push::PushInfo;
-use super::sends::Ack;
+use super::sends::{Ack, Unplaced};
 use super::session::{ClusterState, Ready, Welcome, Where};
 use super::threads::{ReplyCounts, Thread};
 use crate::address::ServerAddress;
@@ -194,5 +194,13 @@ pub enum Reply {
         text: String,
         /// The users whom the sender could invite.
         invitees: Vec<String>,
+    },
+    /// The server will not push the messages `from..=to`, and continues after them.
+    Skipped {
+        conversation: ConversationId,
+        from: Seq,
+        to: Seq,
+        /// Set in a room of another cluster, where the device's own messages may be among them.
+        unplaced: Option<Unplaced>,
     },
 }

@@ -36,3 +36,10 @@ pub struct Ack {
     /// The log index that decided the outcomes.
     pub index: LogIndex,
 }
+
+/// All of a device's accepted messages that are not in their rooms: the cluster that owns the room
+/// has rejected them, or has yet to order them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Unplaced {
+    pub outcomes: Vec<OutcomeRun>,
+}

@@ -10,7 +10,8 @@ use super::{
 use crate::message::{
     Ack, ChangePassword, ClientFeatures, ClusterState, ConversationInfo, Credentials, Cursor,
     DeviceCertificate, DeviceInfo, Fetch, Hello, IrcAccess, MarkEntry, Matches, Member, NewToken,
-    OutcomeRun, Purpose, Ready, Reply, Request, Search, SendRun, ServerFeatures, Welcome, Where,
+    OutcomeRun, Purpose, Ready, Reply, Request, Search, SendRun, ServerFeatures, Unplaced, Welcome,
+    Where,
 };
 use crate::web::{DeviceLink, Pairing};
 use rand::Rng;
@@ -240,7 +241,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..44) {
+    match rng.random_range(0..45) {
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -313,6 +314,12 @@ pub fn reply(rng: &mut StdRng) -> Reply {
         }),
         36 => Reply::PushInfo(push_frames::info(rng)),
         41..44 => super::threads::reply(rng),
+        44 => Reply::Skipped {
+            conversation: conversation(rng),
+            from: Seq(rng.random()),
+            to: Seq(rng.random()),
+            unplaced: some(rng, |rng| Unplaced { outcomes: ack(rng).outcomes }),
+        },
         _ => attributes::reply(rng),
     }
 }

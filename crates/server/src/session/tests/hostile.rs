@@ -45,6 +45,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             let found = outcomes(&server.history, &server.state, device, from, to);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
+        Query::UnansweredReports { .. } => QueryResult::UnansweredReports(None),
         Query::Futile(_, changes) => QueryResult::Futile(
             result(fine).map(|()| Checked { futile: changes, ..Checked::default() }),
         ),

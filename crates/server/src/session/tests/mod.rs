@@ -1,5 +1,6 @@
 //! Sessions on a real hub, replica and store, given frames and log entries one by one.
 
+mod backlog;
 mod fixture;
 mod guests;
 mod hostile;

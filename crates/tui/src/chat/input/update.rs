@@ -2,7 +2,7 @@
 //! time arrives as a message.
 
 use super::commands::preferences;
-use super::events::{self, members, pages, waiting};
+use super::events::{self, members, pages, skips, waiting};
 use super::{
     attributes, downloads, groups, jump, keys, list, lookups, mentions, mouse, navigation, notify,
     presence, search, seen_mentions, targets, teams, threads, tray, typing, urgent, viewer,
@@ -187,6 +187,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     // After the view, which changes what is unread.
     effects.extend(seen_mentions::report(model));
     effects.extend(threads::settle(model));
+    effects.extend(skips::request_backfill(model));
     effects.extend(notify::watch(model));
     let paging = model.awaiting().iter().map(|it| it.info.message).collect();
     model.banner.show(paging, model.now_ms);

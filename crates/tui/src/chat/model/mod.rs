@@ -2,6 +2,7 @@
 //! `input`, `view` or `effects`.
 
 pub(super) mod activity;
+mod backfill;
 pub(super) mod banner;
 pub(super) mod chats;
 pub(super) mod commands;
@@ -46,6 +47,7 @@ use super::text::lines::LineCache;
 use super::text::off_duty;
 use crate::editor::Editor;
 use activity::{Activity, Notifier};
+use backfill::Backfill;
 use banner::Banner;
 use chats::Chats;
 use conversation::UnresolvedName;
@@ -115,6 +117,7 @@ pub(crate) struct Model {
     pub people: People,
     pub teams: Teams,
     pub banner: Banner,
+    pub backfill: Backfill,
     /// See [`rustchat_client_core::Client::has_paging`].
     pub has_paging: bool,
     /// See [`rustchat_client_core::Client::has_threads`].
@@ -144,6 +147,7 @@ impl Model {
             people: People::default(),
             teams: Teams::default(),
             banner: Banner::default(),
+            backfill: Backfill::default(),
             has_paging: false,
             has_threads: false,
             navigation: Navigation::default(),

@@ -175,3 +175,53 @@ fn plain_mode_writes_a_message_once_its_changes_and_its_quote_are_known() {
         "{lines}"
     );
 }
+
+/// Tells the screen that the server skips these messages, and pushes the rest.
+fn skip(b: &mut Bench, stored: &Stored, from: u64, to: u64) {
+    let seqs = rustchat_chat::ids::SeqRange::new(Seq(from), Seq(to));
+    b.tell(ClientEvent::Skipped { conversation: conversation(1), seqs });
+    stored.page(to + 1, stored.last()).into_iter().for_each(|it| b.tell(ClientEvent::Messages(it)));
+}
+
+#[test]
+fn skipped_changes_reach_the_messages_on_the_screen() {
+    let mut stored = Stored(Vec::new());
+    stored.extend(3, &[(1, Body::text("secret")), (2, Body::text("at 14:00"))]);
+    let mut b = Bench::new(100, 24, 3);
+    b.keys("alt+1");
+    stored.serve(&mut b);
+    shows(&b, "secret");
+    stored.extend(1_000, &[(400, Body::deletion(id(1))), (500, Body::edit("cancelled", id(2)))]);
+    skip(&mut b, &stored, 4, 998);
+    shows(&b, "message 1000.");
+    b.keys("end");
+    stored.serve(&mut b);
+    let chat = b.model.chats.current().unwrap();
+    assert!(chat.messages.contains_key(&Seq(990)) && !chat.messages.contains_key(&Seq(200)));
+    b.keys("ctrl+home");
+    stored.serve(&mut b);
+    shows(&b, "cancelled");
+    assert!(!b.screen().contains("secret"));
+}
+
+#[test]
+fn the_newest_skipped_messages_are_loaded_later_in_the_background() {
+    let mut stored = Stored(Vec::new());
+    stored.extend(1_000, &[]);
+    let mut b = Bench::new(100, 24, 3);
+    b.say(1, BOB, 3, &["may have been deleted"]);
+    b.talk(2, &[ALICE, 3], 0, 0);
+    b.keys("/msg_carol enter");
+    skip(&mut b, &stored, 4, 998);
+    let loaded = |b: &Bench| {
+        let chat = b.model.chats.by_id(conversation(1)).unwrap();
+        (chat.messages.first_seq().unwrap().0, chat.messages.len(), chat.unread())
+    };
+    stored.serve(&mut b);
+    assert_eq!(loaded(&b), (999, 2, 997));
+    while let Some(due_ms) = b.model.backfill.due_ms() {
+        b.msg(Msg::Now(due_ms));
+        stored.serve(&mut b);
+    }
+    assert_eq!(loaded(&b), (901, 100, 997));
+}

@@ -271,7 +271,11 @@ impl Frame<'_> {
             Scroll::At { seq: Seq::ZERO, .. } if first == chat.first() => Some(first),
             Scroll::At { .. } | Scroll::Bottom => None,
         };
-        let from_above = asked.is_some() || top.seq < first;
+        // A view that follows the end may show older messages above the gap. Loading from there
+        // would not move the gap out of the window, and so would load all of it. Only plain mode,
+        // which prints messages in order, wants that.
+        let follows_end = chat.viewport.scroll == Scroll::Bottom && !self.model.terminal.is_plain;
+        let from_above = asked.is_some() || (top.seq < first && !follows_end);
         Some(Gap { first: asked.unwrap_or(first), last, from_above })
     }
 }

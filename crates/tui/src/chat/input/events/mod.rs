@@ -3,6 +3,7 @@
 pub(super) mod members;
 pub(super) mod pages;
 mod rooms;
+pub(super) mod skips;
 pub(super) mod waiting;
 
 use super::{mentions, threads};
@@ -32,6 +33,7 @@ pub(super) fn on_event(model: &mut Model, event: ClientEvent, effects: &mut Vec<
             Kind::Room => rooms::on_room(model, info),
         },
         ClientEvent::Messages(run) => on_messages(model, &run),
+        ClientEvent::Skipped { conversation, seqs } => skips::on_skipped(model, conversation, seqs),
         ClientEvent::Marked(mark) => on_marked(model, mark),
         ClientEvent::Restored { backup, .. } => on_restored(model, backup),
         ClientEvent::Warning(text) => on_warning(model, text),

@@ -117,27 +117,38 @@ pub(crate) fn request_quote(
 
 /// Handles the answer to [`History`].
 fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
-    let (removed, runs): (Vec<_>, Vec<_>) =
-        result.iter().flatten().partition(|run| run.is_placeholder());
-    let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
-    let Some(chat) = model.chats.by_key_mut(key) else { return };
-    for run in &removed {
-        if chat.messages.contains_key(&run.last_seq()) {
-            chat.paging.retention_check = RetentionCheck::Again;
-        }
-        chat.remove_upto(model.me, run.last_seq());
-    }
     // Without a request, the conversation was reset meanwhile.
-    let Some(request) = chat.paging.end_page() else { return };
-    if chat.put_answer(model.me, messages, request) || !removed.is_empty() {
-        chat.paging.on_success();
-        return update_unread_line(model, key);
+    let Some(request) = model.chats.by_key_mut(key).and_then(|it| it.paging.end_page()) else {
+        return;
+    };
+    let is_new = put_page(model, key, result.as_deref().unwrap_or_default(), request);
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    if is_new {
+        return chat.paging.on_success();
     }
     // No messages: the server may be behind, or the connection lost.
     let is_first = chat.paging.on_failure(model.now_ms);
     if is_first && let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result {
         model.show_error(why.to_string());
     }
+}
+
+/// Adds a page of history. Returns whether anything was new.
+pub(super) fn put_page(model: &mut Model, key: ChatKey, runs: &[Run], page: PageRequest) -> bool {
+    let (removed, runs): (Vec<_>, Vec<_>) = runs.iter().partition(|run| run.is_placeholder());
+    let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
+    let Some(chat) = model.chats.by_key_mut(key) else { return false };
+    for run in &removed {
+        if chat.messages.contains_key(&run.last_seq()) {
+            chat.paging.retention_check = RetentionCheck::Again;
+        }
+        chat.remove_upto(model.me, run.last_seq());
+    }
+    let is_new = chat.put_answer(model.me, messages, page) || !removed.is_empty();
+    if is_new {
+        update_unread_line(model, key);
+    }
+    is_new
 }
 
 /// Handles the answer to [`Quote`].

@@ -183,6 +183,7 @@ impl Chat {
         self.last_seq = Seq::ZERO;
         self.unload(Seq::MAX);
         self.paging.removed_upto = Seq::ZERO;
+        self.paging.backfill = None;
         self.paging.end_page();
         self.own.forget_committed();
         self.notices.clear();

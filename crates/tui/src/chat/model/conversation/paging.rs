@@ -1,6 +1,6 @@
 //! The requests of a conversation for pages of its history and for quoted messages.
 
-use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::ids::{MessageId, Seq, SeqRange};
 use std::collections::BTreeMap;
 
 /// A failed page or quote is requested again after this time, in milliseconds.
@@ -44,6 +44,8 @@ pub(crate) struct Paging {
     /// Retention has removed the messages up to this sequence number, as far as pages have shown.
     pub removed_upto: Seq,
     pub retention_check: RetentionCheck,
+    /// Skipped messages, the newest of which are to be loaded in the background.
+    pub backfill: Option<SeqRange>,
     fetching: Option<PageRequest>,
     /// No page is requested before this time. Unix time in milliseconds.
     fetch_after_ms: u64,

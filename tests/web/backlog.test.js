@@ -1,0 +1,37 @@
+// After an absence, the server pushes only the newest messages, and the web UI loads the others.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Tab } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { becomes, numbered } from "./support/wait.js";
+
+test("a backlog in a direct conversation", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const tab = await Tab.join(t, cluster, "alice");
+  await tab.goTo("#ops");
+  const url = tab.page.url();
+  await tab.page.goto("about:blank");
+  const padding = " and so on".repeat(50);
+  const texts = numbered("line", 1000).map((text) => text + padding);
+  await cluster.send("bob", "alice", ["[!urgent] the disk is full", ...texts]);
+  let bytes = 0;
+  tab.page.on("websocket", (socket) =>
+    socket.on("framereceived", ({ payload }) => (bytes += payload.length)),
+  );
+  await tab.page.goto(url);
+
+  await t.test("is counted, but not downloaded", async () => {
+    await becomes(() => tab.page.title(), /\(1001\)/);
+    assert.ok(bytes < 150_000, `${bytes} bytes`);
+  });
+
+  await t.test("does not hide an urgent message", async () => {
+    await becomes(() => tab.text(".urgent-bar"), /the disk is full/);
+  });
+
+  await t.test("is loaded when it is opened", async () => {
+    await tab.goTo("bob");
+    await becomes(() => tab.text(".timeline"), /line 2 and so on/);
+  });
+});
