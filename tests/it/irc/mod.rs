@@ -106,6 +106,25 @@ fn a_token_logs_in_one_client_until_it_is_revoked() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
+fn a_limited_replay_has_the_newest_and_the_urgent_messages_and_says_what_it_left_out() {
+    let (cluster, alice) = start(1);
+    let token = add_token(&alice, &["phone"]);
+    let bob = cluster.person("bob");
+    bob.send("#ops", &["[!urgent] @alice the disk is full", "one", "two", "three"]);
+    bob.send("alice", &["four", "five", "six"]);
+    let mut irc = Irc::connect(address(&cluster, 1));
+    irc.send(&format!("PASS {token}\nNICK alice\nUSER alice/replay=2 0 * u"));
+    let lines = irc.until("To acknowledge");
+    let urgent = "[!urgent] @alice the disk is full";
+    assert_eq!(privmsg_texts(&lines), [urgent, "two", "three", "five", "six"]);
+    let has = |parts: &[&str]| lines.iter().any(|line| parts.iter().all(|it| line.contains(it)));
+    let in_room = ["NOTICE #ops :Older", "mentions of alice among them: 1.", "export '#ops'"];
+    assert!(has(&in_room), "{lines:#?}");
+    assert!(has(&["NOTICE alice :Older", "replayed: 1,", "rustchat export bob"]), "{lines:#?}");
+}
+
+#[test]
 fn messages_are_the_same_in_irc_and_in_rustchat() {
     let (cluster, alice) = start(1);
     let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);

@@ -8,5 +8,6 @@ pub(super) mod multiline;
 pub(super) mod page;
 pub(super) mod people;
 pub(super) mod reactions;
+pub(super) mod replay;
 pub(super) mod send_window;
 pub(super) mod update;

@@ -7,6 +7,7 @@ use crate::input::Message;
 use crate::line::Line;
 use crate::model::command::{ProfileChange, Step, Waiting};
 use crate::model::login::{Attempt, Method, UserLine};
+use crate::model::replay::split_username;
 use crate::model::update::Update;
 use crate::names;
 use crate::numeric::*;
@@ -104,8 +105,10 @@ impl Translator {
             // Some clients send a password with spaces without the colon.
             Some(login) if message.command == "PASS" => login.pass = Some(message.params.join(" ")),
             Some(login) => {
-                let username = message.param(0).to_owned();
+                let (username, replay_limit) = split_username(message.param(0));
+                let username = username.to_owned();
                 login.user = Some(UserLine { username, real_name: message.param(3).to_owned() });
+                self.set_replay_limit(replay_limit);
             }
             None => return Err(self.numeric(ERR_ALREADYREGISTERED, &[], "You are logged in")),
         }

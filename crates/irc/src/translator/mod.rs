@@ -18,6 +18,7 @@ mod multiline;
 mod presence;
 mod profile;
 mod render;
+mod replay;
 mod sends;
 mod steps;
 mod updates;
@@ -38,6 +39,7 @@ use super::model::multiline::Multiline;
 use super::model::page::PageEnds;
 use super::model::people::People;
 use super::model::reactions::RecentReactions;
+use super::model::replay::Replay;
 use super::model::send_window::SendWindow;
 use super::model::update::{Channel, Update};
 use super::names;
@@ -126,6 +128,7 @@ pub struct Translator {
     people: People,
     calls: Calls,
     reactions: RecentReactions,
+    replay: Replay,
     sends: SendWindow,
     multiline: Option<Box<Multiline>>,
     keepalive: Keepalive,
@@ -158,6 +161,7 @@ impl Translator {
             people: People::default(),
             calls: Calls::default(),
             reactions: RecentReactions::default(),
+            replay: Replay::default(),
             sends: SendWindow::default(),
             multiline: None,
             keepalive: Keepalive::new(now),

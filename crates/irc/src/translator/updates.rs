@@ -94,6 +94,7 @@ impl Translator {
             Reply::Ready(ready) => {
                 self.sends.begin_after(ready.sends.first().map_or(0, |(_, last)| *last));
                 self.waiting = None;
+                self.report_omitted(view.state);
             }
             Reply::Ack(ack) => self.on_ack(view, &ack),
             // Closes the connection instead of refusing: some clients never retry a refused login.

@@ -39,8 +39,9 @@ impl Translator {
         let cluster = meta.cluster;
         let generation = meta.generation;
         let cursor = Cursor { cluster, generation, positions: Vec::new() };
-        let have = received.into_iter().collect();
-        self.send(Request::Resume { cursor, have });
+        let mut have = received.into_iter().collect();
+        self.limit_replay(view.state, &mut have);
+        self.send(Request::Resume { cursor, have: have.into_iter().collect() });
         self.subscribe();
     }
 

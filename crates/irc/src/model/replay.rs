@@ -1,0 +1,20 @@
+//! The limit that a client can set on the replay of missed messages.
+
+use rustchat_chat::ids::{ConversationId, SeqRange};
+
+/// Follows the username in `USER`, as in `alice/replay=50`. Every client has a setting for the
+/// username, and the choice needs no stored state.
+const OPTION: &str = "/replay=";
+
+#[derive(Debug, Default)]
+pub(crate) struct Replay {
+    /// The most messages that are replayed in each conversation; `None` for all.
+    pub limit: Option<u64>,
+    /// What the limit has left out, until the client is told.
+    pub omitted: Vec<(ConversationId, SeqRange)>,
+}
+
+/// Splits a username into the name and the value of the replay option.
+pub(crate) fn split_username(username: &str) -> (&str, Option<&str>) {
+    username.split_once(OPTION).map_or((username, None), |(name, limit)| (name, Some(limit)))
+}
