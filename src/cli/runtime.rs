@@ -35,6 +35,7 @@ fn run_on<T>(
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(cores.clamp(1, limits::WORKERS))
         .max_blocking_threads(limits::BLOCKING_THREADS)
+        .thread_keep_alive(rustchat_os::threads::KEEP_ALIVE)
         .enable_all()
         .build()?;
     let end = runtime.block_on(work);

@@ -94,7 +94,8 @@ pub fn blocking_step<T>(work: impl FnOnce() -> T) -> T {
     done
 }
 
-/// Runs `work` on a new thread of moderately low priority. It continues if this future is dropped.
+/// Runs `work` on its own thread, of moderately low priority. It continues if this future is
+/// dropped.
 ///
 /// # Errors
 /// The system cannot create another thread, or the work has panicked.

@@ -2,6 +2,7 @@
 //! delay those of other threads nor wait for them. In a simulation they stay where they are.
 
 use crate::simulation;
+use crate::threads::KEEP_ALIVE;
 use std::io;
 use std::sync::{Arc, mpsc};
 use std::thread;
@@ -30,7 +31,7 @@ impl TaskThread {
         }
         let (reply_tx, reply_rx) = mpsc::sync_channel(1);
         let mut builder = Builder::new_current_thread();
-        builder.max_blocking_threads(BLOCKING_THREADS).enable_all();
+        builder.max_blocking_threads(BLOCKING_THREADS).thread_keep_alive(KEEP_ALIVE).enable_all();
         let run = move || match builder.build() {
             Ok(runtime) => {
                 drop(reply_tx.send(Ok(runtime.handle().clone())));
