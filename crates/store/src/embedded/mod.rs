@@ -8,6 +8,7 @@
 //! this.
 
 mod aside;
+mod block_cache;
 mod copy_aside;
 #[cfg(test)]
 mod damage;

@@ -6,6 +6,7 @@
 //! without a sync. After a power loss one keyspace may have lost more than another; since the
 //! checkpoint is in `state`, the history keyspaces must reach at least as far as it says.
 
+use super::block_cache;
 use super::failure::{catching, closed, corrupt_state, failed};
 use super::history_tables::{History, MEMTABLE, copied, delete_keyspace, key_of};
 use super::layered::{BufferedTables, OpenTables};
@@ -28,9 +29,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::thread::JoinHandle;
 
-/// Bytes of block cache for each processor. `fjall` divides them into four parts, each of which
-/// must hold the largest filter of a history that 0.1.0 has created: about 2 MiB.
-const CACHE_PER_CORE: u64 = 16 << 20;
 /// Maximum size of the journal in bytes; the minimum that `fjall` accepts.
 pub(super) const JOURNAL: u64 = 64 << 20;
 /// Number of `fjall` worker threads. `fjall` 3.1 reserves the first for flushes: it requeues
@@ -73,13 +71,15 @@ pub(super) struct StateShared {
 /// Opens or creates the database, and its keyspace `state`.
 pub(super) fn open_database(dir: &Path) -> Result<(Database, Keyspace), StoreError> {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let db = Database::builder(dir)
-        .cache_size(CACHE_PER_CORE * cores.next_power_of_two() as u64)
-        .max_journaling_size(JOURNAL)
-        .worker_threads(WORKERS)
-        .max_cached_files(Some(FILES))
-        .open()
-        .map_err(failed)?;
+    let db = block_cache::open_sized(cores, |cache_bytes| {
+        Database::builder(dir)
+            .cache_size(cache_bytes)
+            .max_journaling_size(JOURNAL)
+            .worker_threads(WORKERS)
+            .max_cached_files(Some(FILES))
+            .open()
+    })
+    .map_err(failed)?;
     let small = || KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE);
     let state = db.keyspace("state", small).map_err(failed)?;
     Ok((db, state))
