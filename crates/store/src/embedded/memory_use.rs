@@ -5,10 +5,14 @@ use crate::prelude::*;
 use crate::record::LogId;
 use crate::samples::{Sample, take};
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_chat::limits::{APPLY_ENTRIES, SNAPSHOT_LOG_BYTES};
+use rustchat_chat::limits::{APPLY_ENTRIES, SNAPSHOT_LOG_BYTES, SNAPSHOT_PAGE};
+use rustchat_os::background;
+use rustchat_os::task_thread::TaskThread;
+use rustchat_wire::peer::export::ExportKey;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 
 const DIR: &str = "RUSTCHAT_TEST_MEMORY_DIR";
 const BATCH: &str = "RUSTCHAT_TEST_MEMORY_BATCH";
@@ -17,6 +21,14 @@ const MESSAGES: usize = 400_000;
 const FIRST: usize = 200_000;
 /// Maximum growth in bytes.
 const GROWTH: u64 = 20 << 20;
+/// The number of arenas that glibc uses on two cores.
+const ARENAS: usize = 16;
+/// Maximum growth in bytes after the first scan. With a new thread for each part it is 29 MiB.
+const SCAN_GROWTH: u64 = 10 << 20;
+/// Parts of the history that are scanned separately. Together they exceed the block cache.
+const PARTS: u64 = 3;
+/// Log entries in each part, of 32 KB each.
+const PART_ENTRIES: u64 = 600;
 
 fn resident() -> u64 {
     let text = std::fs::read_to_string("/proc/self/statm").unwrap();
@@ -110,4 +122,58 @@ fn memory_does_not_grow_with_messages() {
         let (first, highest) = measure(batch);
         assert!(highest - first <= GROWTH, "batches of {batch}: from {first} to {highest} bytes");
     }
+}
+
+/// Scans a history that is larger than the block cache again and again, as `verify` and backups do.
+/// Does nothing unless the test starts it for that purpose.
+#[tokio::test]
+async fn process_that_scans() {
+    let Ok(dir) = std::env::var(DIR) else { return };
+    // Like a server, it has more threads than the allocator has arenas.
+    let _threads: Vec<_> = (0..ARENAS).map(|_| TaskThread::start("idle").unwrap()).collect();
+    let store = Arc::new(super::open(Path::new(&dir), NodeId(1), None).unwrap());
+    let text = "x".repeat(4000);
+    let mut sample = Sample::new();
+    take(&*store, sample.found()).await.unwrap();
+    for _ in 0..PARTS * PART_ENTRIES {
+        take(&*store, sample.send(&[text.as_str(); 8])).await.unwrap();
+    }
+    store.persist().await.unwrap();
+    let scan = |part: u64| {
+        let store = Arc::clone(&store);
+        background::run("scan", async move {
+            let upto = LogIndex((part + 1) * PART_ENTRIES);
+            // The cache keeps what is read repeatedly, like blocks with many rows.
+            for _ in 0..3 {
+                let mut after = Some(ExportKey::end_of(upto - PART_ENTRIES));
+                while let Some(page) = store.export(after, upto, SNAPSHOT_PAGE).await.unwrap() {
+                    after = Some(page.last);
+                }
+            }
+        })
+    };
+    for part in 0..PARTS {
+        scan(part).await.unwrap();
+    }
+    let after_first = resident();
+    for part in (0..PARTS).cycle().take(ARENAS - PARTS as usize) {
+        scan(part).await.unwrap();
+    }
+    let after_last = resident();
+    store.close().await.unwrap();
+    assert!(after_last <= after_first + SCAN_GROWTH, "from {after_first} to {after_last} bytes");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn memory_does_not_grow_with_scans() {
+    let temp = tempfile::tempdir().unwrap();
+    let output = Command::new(std::env::current_exe().unwrap())
+        .args(["--exact", "embedded::memory_use::process_that_scans"])
+        .env(DIR, temp.path())
+        .env("MALLOC_ARENA_MAX", ARENAS.to_string())
+        .output()
+        .unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && text.contains("1 passed"), "{text}");
 }
