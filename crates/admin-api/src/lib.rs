@@ -7,6 +7,7 @@
 pub mod cluster;
 pub mod hooks;
 pub mod leavers;
+pub mod progress;
 pub mod push;
 pub mod rooms;
 pub mod space;

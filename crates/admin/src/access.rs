@@ -51,7 +51,7 @@ pub(crate) async fn command(
     let failure = Some("the connection ended before the answer".to_owned());
     let audit = state.node().map(|admin| Arc::clone(&admin.audit));
     let mut pending = Pending { audit, sender, command, failure };
-    parts.extensions.insert(Operator::new(caller));
+    parts.extensions.insert(Operator(caller));
     let answer = next.run(Request::from_parts(parts, Body::from(body))).await;
     if answer.extensions().get() == Some(&ResultCode::Confirm) {
         pending.command.push_str(" (only shows the key)");

@@ -5,6 +5,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use futures::StreamExt as _;
 use rustchat_admin_api::cluster::BackupQuery;
 use rustchat_backup::{BackupError, BackupRequest, stream};
 use rustchat_server::administration::AdminState;
@@ -14,7 +15,7 @@ use rustchat_store::StoreError;
 /// Sends the backup while it is made.
 pub(crate) async fn send(
     State(state): State<AdminState>,
-    operator: Operator,
+    Operator(caller): Operator,
     Query(query): Query<BackupQuery>,
 ) -> Response {
     let Some(admin) = state.node() else {
@@ -26,9 +27,10 @@ pub(crate) async fn send(
         BackupRequest { stale_ok: is_set(query.stale), without_files: is_set(query.without_files) };
     match stream(&Holder::of(&admin.server), request).await {
         Ok(source) => {
-            operator.mark_long();
+            caller.keep_open();
+            let pieces = source.into_stream().inspect(move |_| caller.keep_open());
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
-            (kind, Body::from_stream(source.into_stream())).into_response()
+            (kind, Body::from_stream(pieces)).into_response()
         }
         Err(error) => (code(&error), error.to_string()).into_response(),
     }

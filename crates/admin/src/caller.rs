@@ -5,10 +5,13 @@ use crate::reply::AdminError;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
+use parking_lot::Mutex;
+use rustchat_admin_api::progress::Progress;
+use rustchat_chat::limits;
 use rustchat_server::administration::OperatorAccount;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use tokio::time::{Instant, sleep_until};
 
 /// Attempts to read the kernel's socket table, which may skip a socket while others open and close.
 const TABLE_READS: usize = 3;
@@ -18,8 +21,15 @@ const TABLE_READS: usize = 3;
 pub(crate) struct Caller {
     peer: SocketAddr,
     own: SocketAddr,
-    long: Arc<AtomicBool>,
+    activity: Arc<Mutex<Activity>>,
     account: Option<OperatorAccount>,
+}
+
+/// The state of the connection's current request. Empty unless it is a long command.
+#[derive(Debug, Default)]
+struct Activity {
+    progress: Option<Progress>,
+    advanced_at: Option<Instant>,
 }
 
 /// The user that runs a program on this machine.
@@ -31,7 +41,7 @@ pub(crate) struct LocalUser {
 
 impl Caller {
     pub(crate) fn new(peer: SocketAddr, own: SocketAddr) -> Self {
-        Self { peer, own, long: Arc::default(), account: None }
+        Self { peer, own, activity: Arc::default(), account: None }
     }
 
     pub(crate) fn logged_in(self, account: OperatorAccount) -> Self {
@@ -42,13 +52,32 @@ impl Caller {
         self.account.as_ref()
     }
 
-    /// Marks the answer as long, which extends the connection's time limit.
-    pub(crate) fn mark_long(&self) {
-        self.long.store(true, Ordering::Relaxed);
+    pub(crate) fn begin_request(&self) {
+        *self.activity.lock() = Activity::default();
     }
 
-    pub(crate) fn is_long(&self) -> bool {
-        self.long.load(Ordering::Relaxed)
+    /// Keeps the connection open, because its command has advanced.
+    pub(crate) fn keep_open(&self) {
+        self.activity.lock().advanced_at = Some(Instant::now());
+    }
+
+    /// Like [`Self::keep_open`], and tells the caller how far the command is. Only for commands
+    /// that answer with JSON.
+    pub(crate) fn report(&self, progress: Progress) {
+        self.activity.lock().progress = Some(progress);
+        self.keep_open();
+    }
+
+    pub(crate) fn progress(&self) -> Option<Progress> {
+        self.activity.lock().progress.clone()
+    }
+
+    /// Resolves unless a long command is running and advancing.
+    pub(crate) async fn stalled(&self) {
+        let deadline = || self.activity.lock().advanced_at.map(|at| at + limits::BACKUP_TIME);
+        while let Some(deadline) = deadline().filter(|deadline| *deadline > Instant::now()) {
+            sleep_until(deadline).await;
+        }
     }
 
     /// The address of the caller. Any address of this machine becomes a loopback address.
@@ -123,18 +152,7 @@ fn in_table(address: SocketAddr) -> String {
 
 /// Proof that [`super::access`] has let the caller through.
 #[derive(Clone, Debug)]
-pub(crate) struct Operator(Caller);
-
-impl Operator {
-    pub(crate) const fn new(caller: Caller) -> Self {
-        Self(caller)
-    }
-
-    /// See [`Caller::mark_long`].
-    pub(crate) fn mark_long(&self) {
-        self.0.mark_long();
-    }
-}
+pub(crate) struct Operator(pub Caller);
 
 impl<S: Sync> FromRequestParts<S> for Operator {
     type Rejection = AdminError;

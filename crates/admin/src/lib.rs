@@ -21,6 +21,7 @@ mod metrics;
 mod orders;
 mod peers;
 mod preflight;
+mod progress;
 mod propose;
 mod push;
 mod reply;
@@ -35,6 +36,7 @@ mod verify;
 mod tests;
 
 pub use metrics::install_metrics;
+pub use progress::read_answer;
 
 use async_trait::async_trait;
 use rustchat_net::tls::Stream;
@@ -42,12 +44,15 @@ use rustchat_server::administration::{AdminLogin, AdminServices, AdminState, Adm
 use std::net::SocketAddr;
 
 /// The administration for [`rustchat_server::run`].
-pub struct Admin;
+#[derive(Default)]
+pub struct Admin {
+    scrub_lock: retention::ScrubLock,
+}
 
 #[async_trait]
 impl Administration for Admin {
     async fn serve(&self, stream: Stream, peer: SocketAddr, login: AdminLogin, state: AdminState) {
-        http::serve(stream, peer, login, state).await;
+        http::serve(stream, peer, login, state, self.scrub_lock.clone()).await;
     }
 
     async fn run_with_port(&self) {

@@ -1,10 +1,12 @@
 //! Requests to other servers of the cluster on an administrator's behalf, over their client ports.
 
+use crate::progress::read_answer;
 use bytes::Bytes;
+use rustchat_admin_api::progress::{MEDIA_TYPE, Progress};
 use rustchat_admin_api::{Answer, Request};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
-use rustchat_net::admin::{Greeted, read_body};
+use rustchat_net::admin::Greeted;
 use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::NodeReport;
 use rustchat_server::ServerHandle;
@@ -13,7 +15,7 @@ use rustchat_wire::{message, proof};
 use serde::de::DeserializeOwned;
 use std::io;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// Asks all servers for their status.
 pub(crate) async fn survey(state: &AdminState) -> Vec<NodeReport> {
@@ -30,8 +32,19 @@ pub(crate) async fn survey(state: &AdminState) -> Vec<NodeReport> {
 pub(crate) async fn ask<T: DeserializeOwned>(
     server: &ServerHandle,
     node_id: NodeId,
+    request: Request,
+    limit: Duration,
+) -> io::Result<T> {
+    ask_long(server, node_id, request, limit, |_| ()).await
+}
+
+/// Like [`ask`]. The time limit begins anew whenever the server reports that it has advanced.
+pub(crate) async fn ask_long<T: DeserializeOwned>(
+    server: &ServerHandle,
+    node_id: NodeId,
     Request { path, body }: Request,
     limit: Duration,
+    on_progress: impl Fn(&Progress),
 ) -> io::Result<T> {
     let peer = server.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
     let address = peer.for_clients();
@@ -51,9 +64,19 @@ pub(crate) async fn ask<T: DeserializeOwned>(
         signature: signature.unwrap_or_default().into(),
     };
     let mut connection = Box::pin(greeted.log_in(&login)).await.map_err(io::Error::other)?;
-    let answer = timeout(limit, connection.send(&address, &path, body.as_ref())).await??;
-    let status = answer.status();
-    let body = read_body(answer.into_body()).await?;
+    let sent = connection.send_accepting(&address, &path, body.as_ref(), Some(MEDIA_TYPE));
+    let response = timeout(limit, sent).await??;
+    let mut latest = Progress::default();
+    let mut advanced_at = Instant::now();
+    let check_progress = move |progress| {
+        if progress != latest {
+            on_progress(&progress);
+            latest = progress;
+            advanced_at = Instant::now();
+        }
+        if advanced_at.elapsed() > limit { Err(io::ErrorKind::TimedOut.into()) } else { Ok(()) }
+    };
+    let (status, body) = read_answer(response, check_progress).await?;
     if status.is_success() {
         return Ok(serde_json::from_slice(&body)?);
     }

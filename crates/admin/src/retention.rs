@@ -5,8 +5,9 @@ use crate::file_limits;
 use crate::propose::{commit, current_node, noting_no_change};
 use crate::reply::{AdminError, Reply};
 use crate::rooms::names::{named, room_name, user_named};
-use axum::Json;
 use axum::extract::{Query, State};
+use axum::{Extension, Json};
+use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::space::{
     QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
 };
@@ -20,9 +21,12 @@ use rustchat_report::space as words;
 use rustchat_report::space::{limit, size};
 use rustchat_server::administration::{AdminServices, AdminState};
 use rustchat_server::history::History;
+use rustchat_server::retention::ScrubStage;
 use rustchat_server::{ServerHandle, retention};
 use std::cmp::Reverse;
 use std::ops::Bound;
+use std::sync::Arc;
+use tokio::sync::Mutex;
 
 /// Lists show this many of the largest rooms or users. Others can be requested by name.
 const LISTED: usize = 200;
@@ -115,9 +119,10 @@ fn settings(chat: &Chat) -> Result<u64, AdminError> {
 
 pub(crate) async fn set_retention(
     State(state): State<AdminState>,
-    _: Operator,
+    Operator(caller): Operator,
     Json(request): Json<RetentionRequest>,
 ) -> Reply {
+    caller.report(Progress::step("checking what the limits would remove"));
     let AdminServices { server, history, .. } = &*current_node(&state).await?;
     let files = file_limits::requested(server, &request)?;
     let mut lines = Vec::new();
@@ -192,15 +197,32 @@ async fn check_harmless(
     Err(AdminError::refused(text))
 }
 
-pub(crate) async fn scrub(State(state): State<AdminState>, _: Operator) -> Reply {
+/// Lets one scrub command run at a time, which bounds those whose callers are gone.
+pub(crate) type ScrubLock = Arc<Mutex<()>>;
+
+pub(crate) async fn scrub(
+    State(state): State<AdminState>,
+    Extension(lock): Extension<ScrubLock>,
+    Operator(caller): Operator,
+) -> Reply {
     let admin = current_node(&state).await?;
     let node_id = admin.server.node_id;
-    let done = match admin
-        .server
-        .stop
-        .run_until_cancelled(retention::scrub(&admin.server, &admin.history))
-        .await
-    {
+    caller.report(Progress::step("waiting for an earlier scrub"));
+    let running = lock.lock_owned().await;
+    let (server, history) = (admin.server.clone(), admin.history.clone());
+    // In its own task: if it ended with the connection, the log would keep the deleted text.
+    let scrub = tokio::spawn(async move {
+        let _running = running;
+        let report = |stage| caller.report(Progress::step(describe(stage)));
+        let scrub = retention::scrub(&server, &history, report);
+        let result = server.stop.run_until_cancelled(scrub).await;
+        if let Some(Err(error)) = &result {
+            tracing::warn!(%error, "removed text may still be in this server's files");
+        }
+        result
+    });
+    let result = scrub.await.map_err(|error| AdminError::unknown(error.to_string()))?;
+    let done = match result {
         None => Err(AdminError::unavailable("this server is stopping")),
         Some(Err(error)) => Err(AdminError::unavailable(error.to_string())),
         Some(Ok(())) if admin.server.store.disk().is_none() => Ok(format!(
@@ -212,6 +234,17 @@ pub(crate) async fn scrub(State(state): State<AdminState>, _: Operator) -> Reply
     };
     let warning = admin.old_data_warning().await;
     done.map(|text| Answer::done(text + &warning))
+}
+
+const fn describe(stage: ScrubStage) -> &'static str {
+    match stage {
+        ScrubStage::Removing => "step 1 of 3: removing expired messages and files",
+        ScrubStage::WaitingForReaders => {
+            "step 1 of 3: waiting for a backup, a snapshot or `verify`"
+        }
+        ScrubStage::Rewriting => "step 2 of 3: rewriting the data files",
+        ScrubStage::PurgingLog => "step 3 of 3: purging the Raft log",
+    }
 }
 
 pub(crate) async fn set_quota(

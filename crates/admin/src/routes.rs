@@ -4,11 +4,11 @@ use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
     access, audit, backup, backup_notes, drills, hook_test, hooks, links, metrics, orders, peers,
-    preflight, push, retention, rooms, teams, verify,
+    preflight, progress, push, retention, rooms, teams, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
@@ -41,6 +41,7 @@ pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
             get(push::paging).route_layer(from_fn_with_state(state.clone(), access::optional)),
         )
         .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
+        .layer(from_fn(progress::stream))
         .layer(Extension(caller))
         .with_state(state)
 }
@@ -53,6 +54,7 @@ pub(crate) fn for_servers(state: AdminState, caller: Caller) -> Router {
         .route(api::LAST_BACKUP, post(backup_notes::receive))
         .route(api::PUSH_PROBES, get(push::probes))
         .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
+        .layer(from_fn(progress::stream))
         .layer(Extension(caller))
         .with_state(state)
 }

@@ -87,7 +87,7 @@ pub const READS_WAITING: usize = 4096;
 pub const READ_TIME: Duration = Duration::from_secs(5);
 /// Bytes of rows in one page of a snapshot, unless one value alone is larger.
 pub const SNAPSHOT_PAGE: usize = 512 * 1024;
-/// Deadline for sending a backup.
+/// Time for which a backup or another long admin command may make no progress.
 pub const BACKUP_TIME: Duration = Duration::from_secs(6 * 3600);
 /// Largest piece of a backup, in bytes. It is a page of a snapshot, which may be larger than
 /// `SNAPSHOT_PAGE` because of one value.
@@ -682,7 +682,7 @@ pub const UI_BATCH: usize = 512;
 pub const ADMIN_CONNECTIONS: usize = 32;
 /// Deadline for the head of an HTTP request.
 pub const ADMIN_HEADER: Duration = Duration::from_secs(5);
-/// An HTTP connection is closed after this time, which is longer than any order takes.
+/// An HTTP connection is closed after this time, or after the long command that it runs then.
 pub const ADMIN_TIME: Duration = Duration::from_secs(120);
 /// Largest body of an HTTP request, in bytes.
 pub const ADMIN_BODY: usize = 16 * 1024;

@@ -27,7 +27,7 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(20);
 /// Time limit for each part of a body.
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// Largest body that is read into memory, in bytes.
-const MAX_BODY: usize = 16 << 20;
+pub const MAX_BODY: usize = 16 << 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LoginError {
@@ -121,7 +121,22 @@ impl Connection {
         path: &str,
         body: Option<&Value>,
     ) -> io::Result<Response<Incoming>> {
-        let request = hyper::Request::builder()
+        self.send_accepting(host, path, body, None).await
+    }
+
+    /// Like [`Self::send`], with a media type for the header `Accept`.
+    pub async fn send_accepting(
+        &mut self,
+        host: &str,
+        path: &str,
+        body: Option<&Value>,
+        accept: Option<&str>,
+    ) -> io::Result<Response<Incoming>> {
+        let mut request = hyper::Request::builder();
+        if let Some(media_type) = accept {
+            request = request.header(header::ACCEPT, media_type);
+        }
+        let request = request
             .method(if body.is_some() { Method::POST } else { Method::GET })
             .uri(path)
             .header(header::HOST, host)

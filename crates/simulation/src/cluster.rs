@@ -272,7 +272,7 @@ impl Cluster {
         server.machine.spawn(scoped(&format!("{} syncs", server.machine.name), async move {
             note!("starts{}", if config.rejoin { " with --rejoin" } else { "" });
             let (ready, _) = oneshot::channel();
-            let admin = Arc::new(rustchat_admin::Admin);
+            let admin = Arc::new(rustchat_admin::Admin::default());
             let run =
                 rustchat_server::run(config, Some(admin), stop, ready, watch::Sender::default());
             let result = tokio::select! {

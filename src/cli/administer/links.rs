@@ -2,7 +2,6 @@
 
 use super::survey::{SurveyArgs, no_answer, survey};
 use crate::cli::connection::api::{done, execute, fetch, read};
-use crate::cli::connection::http;
 use crate::cli::console::json::{print_done, print_json};
 use crate::cli::console::output::print_text;
 use crate::cli::console::prompt::{ask_line, can_ask};
@@ -77,7 +76,7 @@ pub(crate) async fn link(command: &LinkCommand) -> Outcome {
     };
     let fingerprint = key.map(|key| key.to_string());
     let request = LinkRequest { order, who: who.clone(), name, fingerprint };
-    let document = fetch(&call.admin, &Request::post(LINKS, &request), http::ANSWER).await?;
+    let document = fetch(&call.admin, &Request::post(LINKS, &request)).await?;
     let answer = read(&document);
     let Some(key) = answer.fingerprint.as_ref().and_then(|key| key.parse().ok()) else {
         return print_done(call.json, &done::<Empty>(&document)?.text);

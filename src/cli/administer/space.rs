@@ -1,8 +1,8 @@
 //! `rustchat retention` and `rustchat quota`.
 
 use super::values::user;
-use crate::cli::connection::api::{ask, done, execute, fetch};
-use crate::cli::console::json::{print, print_done};
+use crate::cli::connection::api::{ask, execute};
+use crate::cli::console::json::print;
 use crate::cli::console::prompt::{can_ask, confirm};
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::CallArgs;
@@ -11,7 +11,6 @@ use rustchat_admin_api::space::{
     Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
 };
 use rustchat_admin_api::{Empty, Entry, QUOTAS, RETENTION, Request, SCRUB};
-use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::text::units;
 use rustchat_report::columns::{Column, lay_out};
@@ -156,12 +155,7 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
             };
             execute(call, RETENTION, &request).await
         }
-        RetentionCommand::Scrub(call) => {
-            // A scrub reads as much as a backup, so it gets the same time limit.
-            let document =
-                fetch(&call.admin, &Request::post(SCRUB, &Empty {}), limits::BACKUP_TIME).await?;
-            print_done(call.json, &done::<Empty>(&document)?.text)
-        }
+        RetentionCommand::Scrub(call) => execute(call, SCRUB, &Empty {}).await,
     }
 }
 

@@ -39,7 +39,7 @@ pub(crate) async fn ask<T: DeserializeOwned>(
     admin: &AdminArgs,
     request: &Request,
 ) -> Result<Answer<T>, Failure> {
-    let answer = done(&fetch(admin, request, http::ANSWER).await?)?;
+    let answer = done(&fetch(admin, request).await?)?;
     if let Some(warning) = &answer.warning {
         warn(&format!("warning: {warning}"));
     }
@@ -72,7 +72,7 @@ pub(crate) async fn send_order(
 ) -> Result<String, Failure> {
     let mut moved_at = None;
     loop {
-        let document = fetch(admin, &Request::post(ORDERS, order), http::ANSWER).await?;
+        let document = fetch(admin, &Request::post(ORDERS, order)).await?;
         let answer = read(&document);
         if answer.moving {
             on_progress(&answer.text);
@@ -87,15 +87,11 @@ pub(crate) async fn send_order(
 }
 
 /// Sends the request to one server, and returns its document for [`read`] or [`done`].
-pub(crate) async fn fetch(
-    admin: &AdminArgs,
-    request: &Request,
-    limit: Duration,
-) -> Result<Value, Failure> {
+pub(crate) async fn fetch(admin: &AdminArgs, request: &Request) -> Result<Value, Failure> {
     let selection = select(endpoints(admin).await?, Need::of(request)).await?;
     let mut why = selection.unreachable;
     for endpoint in selection.endpoints {
-        match http::ask(&endpoint, request, limit).await {
+        match http::ask(&endpoint, request, http::ANSWER).await {
             // Nothing was sent, so it is safe to try the next server.
             Err(Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),
             document => return document.map_err(|error| error.failure(&endpoint)),

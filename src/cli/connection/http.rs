@@ -4,9 +4,13 @@
 use super::error::Error;
 use super::login::OperatorLogin;
 use super::tunnel::Tunnel;
-use hyper::StatusCode;
+use crate::cli::console::progress::Meter;
 use hyper::body::{Bytes, Incoming};
-use rustchat_admin_api::{Empty, Request};
+use hyper::{Response, StatusCode};
+use rustchat_admin::read_answer;
+use rustchat_admin_api::progress::{MEDIA_TYPE, SUPPORT_HEADER};
+use rustchat_admin_api::{Empty, Request, SCRUB, VERIFY};
+use rustchat_chat::limits;
 use rustchat_net::admin::{Connection, next_part, read_body};
 use serde_json::Value;
 use std::net::SocketAddr;
@@ -19,7 +23,7 @@ use tokio::time::timeout;
 const CONNECT: Duration = Duration::from_secs(2);
 /// Timeout for looking up a server's host name.
 pub(crate) const DNS_TIMEOUT: Duration = Duration::from_secs(15);
-/// Timeout for the answer; longer than any admin command takes.
+/// Timeout for the start of the answer. A command that takes longer streams its progress.
 pub(crate) const ANSWER: Duration = Duration::from_secs(60);
 
 /// A server's address for admin commands, as `host:port`.
@@ -49,17 +53,20 @@ fn after(why: io::Error) -> Error {
 /// An answer whose body is still to be read.
 pub(crate) struct HttpResponse {
     pub status: StatusCode,
-    body: Incoming,
+    response: Response<Incoming>,
 }
 
 impl HttpResponse {
     /// The next part of the body; `None` at its end.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
-        next_part(&mut self.body).await.map_err(after)
+        next_part(self.response.body_mut()).await.map_err(after)
     }
 
     pub(crate) async fn bytes(self) -> Result<Bytes, Error> {
-        timeout(ANSWER, read_body(self.body)).await.map_err(|_| late())?.map_err(after)
+        timeout(ANSWER, read_body(self.response.into_body()))
+            .await
+            .map_err(|_| late())?
+            .map_err(after)
     }
 }
 
@@ -67,11 +74,22 @@ fn late() -> Error {
     Error::After("no answer in time".to_owned())
 }
 
-/// The JSON document that the server answers with, whatever its status.
+/// The JSON document that the server answers with, whatever its status. `limit` is for the start of
+/// the answer. A long command then shows its progress, and fails only if the server falls silent.
 pub(crate) async fn ask(at: &Endpoint, request: &Request, limit: Duration) -> Result<Value, Error> {
+    let mut meter = None;
+    let mut limit = limit;
+    // Servers up to 0.4 are silent until these commands are done.
+    if [SCRUB, VERIFY].contains(&request.path.as_str()) && !streams_progress(at, limit).await? {
+        limit = limits::BACKUP_TIME;
+        meter = Some(Meter::step("waiting for the server, whose version reports no progress"));
+    }
     let reply = open(at, request, limit).await?;
-    let status = reply.status;
-    let answer = reply.bytes().await?;
+    let show = |progress| {
+        meter.get_or_insert_with(|| Meter::step("")).set(progress);
+        Ok(())
+    };
+    let (status, answer) = read_answer(reply.response, show).await.map_err(after)?;
     serde_json::from_slice(&answer).map_err(|_| {
         let text = match status {
             StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => {
@@ -85,6 +103,14 @@ pub(crate) async fn ask(at: &Endpoint, request: &Request, limit: Duration) -> Re
         // admin port.
         if status.is_client_error() { Error::Refused(text) } else { Error::After(text) }
     })
+}
+
+async fn streams_progress(at: &Endpoint, limit: Duration) -> Result<bool, Error> {
+    let reply = open(at, &Request::get("/livez", &Empty {}), limit).await?;
+    let is_supported = reply.response.headers().contains_key(SUPPORT_HEADER);
+    // The connection can be reused only after the body has been read.
+    reply.bytes().await?;
+    Ok(is_supported)
 }
 
 fn unknown_there(status: StatusCode) -> String {
@@ -112,16 +138,19 @@ pub(crate) async fn open(
 ) -> Result<HttpResponse, Error> {
     let path = &request.path;
     let body = request.body.as_ref();
+    let accept = Some(MEDIA_TYPE);
     let answer = match at {
         Endpoint::Local(address) => {
             let connected = connect(address).await;
             let mut connection = connected.map_err(|why| Error::Connect(why.to_string()))?;
-            timeout(limit, connection.send(address, path, body)).await
+            timeout(limit, connection.send_accepting(address, path, body, accept)).await
         }
         Endpoint::Remote(address, login) => {
             // Boxed: a TLS handshake would enlarge the future of every command.
             let mut session = Box::pin(login.session(address)).await?;
-            let answer = timeout(limit, session.connection.send(address, path, body)).await;
+            let answer =
+                timeout(limit, session.connection.send_accepting(address, path, body, accept))
+                    .await;
             if let Ok(Ok(_)) = answer {
                 login.keep(session).await;
             }
@@ -130,7 +159,9 @@ pub(crate) async fn open(
         Endpoint::Ssh(tunnel) => {
             let session = Box::pin(tunnel.session()).await;
             let mut session = session.map_err(|why| Error::Connect(why.to_string()))?;
-            let answer = timeout(limit, session.connection.send("127.0.0.1", path, body)).await;
+            let answer =
+                timeout(limit, session.connection.send_accepting("127.0.0.1", path, body, accept))
+                    .await;
             if let Ok(Ok(_)) = answer {
                 Tunnel::keep(session).await;
             }
@@ -138,7 +169,7 @@ pub(crate) async fn open(
         }
     };
     let answer = answer.map_err(|_| late())?.map_err(after)?;
-    Ok(HttpResponse { status: answer.status(), body: answer.into_body() })
+    Ok(HttpResponse { status: answer.status(), response: answer })
 }
 
 async fn connect(address: &str) -> io::Result<Connection> {

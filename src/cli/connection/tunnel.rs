@@ -2,6 +2,7 @@
 
 use super::session::Session;
 use super::ssh::{ANSWER, SshLogin};
+use crate::cli::console::progress;
 use crate::cli::machine::installed::{Machine, PROGRAM};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::admin::Connection;
@@ -43,6 +44,8 @@ impl Tunnel {
         if let Some(session) = Session::reuse(&mut *LAST.lock().await, &self.host).await {
             return Ok(session);
         }
+        // `ssh` and `sudo` may prompt for a password.
+        let _hidden = progress::hide();
         let (ssh, key) = self.login.run(&self.host, &format!("exec {PROGRAM} setup relay")).await?;
         if !self.cluster_key.is_empty() && key != self.cluster_key {
             return Err(Failure::text(Kind::Auth, "its server belongs to another cluster"));

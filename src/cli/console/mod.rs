@@ -2,6 +2,7 @@
 
 pub(super) mod json;
 pub(super) mod output;
+pub(super) mod progress;
 pub(super) mod prompt;
 pub(super) mod qr_code;
 pub(super) mod shell;

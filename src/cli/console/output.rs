@@ -1,6 +1,7 @@
 //! Standard output of the commands. A closed reader, such as `head`, is not an error. Other errors
 //! name the file that could not be written.
 
+use super::progress;
 use crate::cli::outcome::{End, Outcome};
 use rustchat_chat::text::printable;
 use rustix::event::{PollFd, PollFlags, poll};
@@ -13,10 +14,11 @@ use tokio::sync::oneshot;
 pub(crate) struct Output {
     out: StdoutLock<'static>,
     unread: bool,
+    _progress: progress::Hidden,
 }
 
 pub(crate) fn output() -> Output {
-    Output { out: io::stdout().lock(), unread: false }
+    Output { out: io::stdout().lock(), unread: false, _progress: progress::hide() }
 }
 
 impl Output {
@@ -102,6 +104,7 @@ pub(crate) fn deliver_lines(text: &str) -> io::Result<()> {
 
 /// Prints a message on standard error.
 pub(crate) fn warn(text: &str) {
+    let _hidden = progress::hide();
     // Ignored: if standard error is closed, there is nowhere left to report to.
     drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(text)));
 }

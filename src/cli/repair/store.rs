@@ -2,16 +2,23 @@
 
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::output;
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::data_location::DataLocationArgs;
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::stores;
 use clap::{Args, Subcommand};
+use rustchat_admin_api::progress::Progress;
 use rustchat_backup::recovery::entries::commands;
 use rustchat_chat::ids::LogIndex;
+use rustchat_chat::rows;
 use rustchat_chat::text::units::size_in_words;
-use rustchat_store::check::{self, Replay, Report};
+use rustchat_store::check::{self, Replay, Report, StoppedStore, StoreSummary};
+use rustchat_store::record::LogEntry;
+use rustchat_store::{SnapshotPage, StoreError};
+use rustchat_wire::peer::export::ExportKey;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 
@@ -46,22 +53,58 @@ pub(crate) fn run(command: &StoreCommand) -> Outcome {
     args.store.data = dir.clone().or(args.store.data);
     let location = args.find_to_read()?.location;
     let _owner = KeepOwner::of_data(&location);
-    let store = stores::open_stopped(&location)?;
-    let mut out = BufWriter::new(output());
+    let meter = Meter::step("reading the log");
+    let store = Metered { store: stores::open_stopped(&location)?, meter };
     let report = if *dump {
-        check::check(&*store, &mut out, &commands, true)?
+        let mut out = BufWriter::new(output());
+        let report = check::check(&store, &mut out, &commands, true)?;
+        out.flush()?;
+        report
     } else {
-        check::check(&*store, &mut io::sink(), &commands, true)?
+        check::check(&store, &mut io::sink(), &commands, true)?
     };
     if *json {
         print_json_line(document(&report))?;
     } else if !dump {
-        summary(&mut out, &report)?;
+        summary(&mut output(), &report)?;
     }
-    out.flush()?;
     match report.broken {
         None => Ok(End::Done),
         Some(what) => Err(Failure::text(Kind::Data, what)),
+    }
+}
+
+/// A store that shows how much of its history has been read.
+struct Metered {
+    store: Box<dyn StoppedStore>,
+    meter: Meter,
+}
+
+impl StoppedStore for Metered {
+    fn head(&self) -> StoreSummary {
+        self.store.head()
+    }
+
+    fn entries(&self) -> &BTreeMap<LogIndex, LogEntry> {
+        self.store.entries()
+    }
+
+    fn load(&self) -> Result<Vec<rows::Write>, StoreError> {
+        self.store.load()
+    }
+
+    fn export(
+        &self,
+        after: Option<ExportKey>,
+        upto: LogIndex,
+    ) -> Result<Option<SnapshotPage>, StoreError> {
+        let done = after.map_or(0, |key| key.index.0);
+        self.meter.set(Progress::part("checking messages", done, upto.0));
+        self.store.export(after, upto)
+    }
+
+    fn hash_at(&self, index: LogIndex) -> Result<Option<[u8; 32]>, StoreError> {
+        self.store.hash_at(index)
     }
 }
 

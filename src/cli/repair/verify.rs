@@ -6,13 +6,10 @@ use crate::cli::outcome::{End, Outcome};
 use crate::cli::shared_args::CallArgs;
 use rustchat_admin_api::cluster::Verified;
 use rustchat_admin_api::{Empty, Request, VERIFY};
-use rustchat_chat::limits;
 use rustchat_report::verification::Agreement;
 
 pub(crate) async fn verify(args: &CallArgs) -> Outcome {
-    // Verification reads as much as a backup, so it gets the same time limit.
-    let document =
-        fetch(&args.admin, &Request::post(VERIFY, &Empty {}), limits::BACKUP_TIME).await?;
+    let document = fetch(&args.admin, &Request::post(VERIFY, &Empty {})).await?;
     let Verified { verification } = done(&document)?.fields;
     print(args.json, &verification, &verification.to_string())?;
     Ok(if verification.verdict == Agreement::Equal { End::Done } else { End::Degraded })

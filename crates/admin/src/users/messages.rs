@@ -3,7 +3,9 @@
 
 use super::changes::{change, refused, submit, version};
 use super::lists::title;
+use crate::caller::Caller;
 use crate::reply::{AdminError, Reply};
+use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::users::{Erased, Exported, ExportedFile, FileEntry, MessageEntry};
 use rustchat_admin_api::{Answer, List, Page};
 use rustchat_chat::command::{AccountCommand, Erase, UserAction};
@@ -43,6 +45,8 @@ struct Scan<'a> {
     admin: &'a AdminServices,
     /// The remaining conversations, each with the seqs still to scan.
     remaining: VecDeque<(ConversationId, SeqRange)>,
+    /// Number of seqs in all of the user's conversations, including those of earlier requests.
+    total: u64,
     until: Instant,
     /// Some messages were lost, so their senders are unknown.
     is_incomplete: bool,
@@ -61,14 +65,22 @@ impl<'a> Scan<'a> {
         let position = after.map_or(Some((ConversationId::default(), Seq::FIRST)), parse);
         let (first, seq) = position
             .ok_or_else(|| AdminError::malformed("`after` must be a page's `next` value"))?;
-        let remaining = admin.server.state.read(|r| {
+        let (remaining, total) = admin.server.state.read(|r| {
             let range = |id| {
                 let from = if id == first { seq } else { Seq::FIRST };
                 (id, SeqRange::new(from, r.state.last_seq(id).unwrap_or_default()))
             };
-            r.state.conversations_ever_used_by(user).range(first..).copied().map(range).collect()
+            let all = r.state.conversations_ever_used_by(user);
+            let total = all.iter().filter_map(|id| r.state.last_seq(*id)).map(|seq| seq.0).sum();
+            (all.range(first..).copied().map(range).collect(), total)
         });
-        Ok(Self { admin, remaining, until: Instant::now() + REQUEST_TIME, is_incomplete: false })
+        Ok(Self {
+            admin,
+            remaining,
+            total,
+            until: Instant::now() + REQUEST_TIME,
+            is_incomplete: false,
+        })
     }
 
     /// The next messages, of all senders. `None` at the end, or when the time is up.
@@ -92,6 +104,12 @@ impl<'a> Scan<'a> {
         // The store may answer from memory, and other tasks must get their turn.
         tokio::task::yield_now().await;
         Ok(Some((id, runs)))
+    }
+
+    fn progress(&self, text: &str) -> Progress {
+        let left: u64 =
+            self.remaining.iter().map(|(_, seqs)| seqs.to.0.saturating_sub(seqs.from.0)).sum();
+        Progress::part(text, self.total.saturating_sub(left), self.total)
     }
 
     /// The position at which the next request continues.
@@ -207,6 +225,7 @@ pub(crate) async fn erase(
     admin: &AdminServices,
     user: UserId,
     after: Option<&str>,
+    caller: &Caller,
 ) -> Reply<Erased> {
     let server = &admin.server;
     // Erase nothing if the user could not be deleted afterwards.
@@ -219,6 +238,7 @@ pub(crate) async fn erase(
     if after.is_none() {
         for (room, messages) in server.state.read(|r| r.state.unplaced_of(user)) {
             for batch in messages.chunks(BATCH as usize) {
+                caller.report(Progress::step("deleting messages that wait for a linked cluster"));
                 erase_batch(server, user, room, batch.to_vec(), &mut erased).await?;
             }
         }
@@ -228,6 +248,7 @@ pub(crate) async fn erase(
     current.map_err(|_| AdminError::no_majority())?;
     let mut scan = Scan::new(admin, user, after)?;
     while let Some((conversation, runs)) = scan.read().await? {
+        caller.report(scan.progress("deleting messages"));
         let messages = server.state.read(|r| erasable(&r.state, &runs, user, &mut erased));
         erase_batch(server, user, conversation, messages, &mut erased).await?;
     }

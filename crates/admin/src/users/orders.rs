@@ -19,7 +19,7 @@ use rustchat_server::administration::AdminState;
 
 pub(crate) async fn handle(
     State(state): State<AdminState>,
-    _: Operator,
+    Operator(caller): Operator,
     Json(request): Json<UserRequest>,
 ) -> Result<Response, AdminError> {
     let admin = current_node(&state).await?;
@@ -93,7 +93,7 @@ pub(crate) async fn handle(
             (UserAction::SetEmergency(on), text)
         }
         Order::Erase { after } => {
-            let page = messages::erase(&admin, id, after.as_deref());
+            let page = messages::erase(&admin, id, after.as_deref(), &caller);
             return Ok(page.await?.into_response());
         }
         Order::ExportFile { message, offset } => {

@@ -116,7 +116,9 @@ async fn of_history(
     server: &ServerHandle,
     from: LogIndex,
     to: LogIndex,
+    on_progress: impl Fn(LogIndex),
 ) -> Result<Digests, StoreError> {
+    on_progress(from);
     server.store.damage().check_reliable()?;
     let _pin = server.store.upkeep().pin().await;
     let removals = server.state.read(|r| Removals::of(&r.state));
@@ -134,6 +136,7 @@ async fn of_history(
         background::step(server.store.export(after, to, limits::SNAPSHOT_PAGE)).await?
     {
         after = Some(last);
+        on_progress(last.index);
         has_deleted_text = has_deleted_text || keeps_deleted_text(&*server.store, &page).await?;
         let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
         let page = page.collect::<Result<Vec<Row>, _>>()?;
@@ -163,7 +166,13 @@ fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
     Ok(ranges(seqs).map(|seqs| slot_of(conversation, seqs.from)).collect())
 }
 
-pub async fn answer(server: &ServerHandle, question: DigestRequest) -> io::Result<Digests> {
+/// Answers one request of a verification. `on_progress` gets the log index up to which the history
+/// has been read.
+pub async fn answer(
+    server: &ServerHandle,
+    question: DigestRequest,
+    on_progress: impl Fn(LogIndex) + Send + 'static,
+) -> io::Result<Digests> {
     match question {
         DigestRequest::State { index } => {
             if !server.node.wait_applied(index, CATCH_UP).await {
@@ -181,7 +190,7 @@ pub async fn answer(server: &ServerHandle, question: DigestRequest) -> io::Resul
                 .await
                 .map_err(|_| io::Error::other("it reaches no majority"))?;
             let own = server.clone();
-            let hashed = async move { of_history(&own, from, to).await };
+            let hashed = async move { of_history(&own, from, to, on_progress).await };
             let hashed = server.until_stop(hashed);
             let hashed = background::run("verify", hashed).await?;
             match hashed.ok_or_else(|| io::Error::other("it is stopping"))? {

@@ -15,7 +15,7 @@ mod task;
 mod tests;
 
 pub use cuts::{Plan, preview};
-pub use scrub::{ScrubError, scrub};
+pub use scrub::{ScrubError, ScrubStage, scrub};
 pub(super) use task::run;
 
 use super::handle::ServerHandle;

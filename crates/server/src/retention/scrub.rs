@@ -21,8 +21,6 @@ const PURGE_TIME: Duration = Duration::from_secs(150);
 pub enum ScrubError {
     #[error("the disk is too full to rewrite the files: free twice their size and 128 MB")]
     DiskFull,
-    #[error("a backup or a snapshot is reading the history: try again after it")]
-    Pinned,
     #[error("the history is damaged: try again after its repair, which `rustchat status` shows")]
     Damaged,
     #[error("the log is not purged yet, since a server is behind or down: see `rustchat status`")]
@@ -31,6 +29,15 @@ pub enum ScrubError {
     SearchIndex(io::Error),
     #[error("{0}")]
     Store(String),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum ScrubStage {
+    Removing,
+    /// A backup, a snapshot or `verify` has pinned the history.
+    WaitingForReaders,
+    Rewriting,
+    PurgingLog,
 }
 
 /// Scrubs daily if anything was deleted, and soon after a start, when that is not known.
@@ -48,7 +55,7 @@ pub(super) async fn daily(server: &ServerHandle, history: &History) {
         if scrubbed == removed {
             continue;
         }
-        match scrub(server, history).await {
+        match scrub(server, history, |_| ()).await {
             Ok(()) => scrubbed = removed,
             Err(error) => {
                 tracing::warn!(%error, "removed text may still be in this server's files");
@@ -60,7 +67,12 @@ pub(super) async fn daily(server: &ServerHandle, history: &History) {
 }
 
 /// Returns once no file has text that was deleted or cut off before the call.
-pub async fn scrub(server: &ServerHandle, history: &History) -> Result<(), ScrubError> {
+pub async fn scrub(
+    server: &ServerHandle,
+    history: &History,
+    report: impl Fn(ScrubStage),
+) -> Result<(), ScrubError> {
+    report(ScrubStage::Removing);
     let failed = |error: StoreError| {
         let text = error.to_string();
         if !error.is_temporary() {
@@ -78,13 +90,18 @@ pub async fn scrub(server: &ServerHandle, history: &History) -> Result<(), Scrub
     let mut sweeper = Sweeper::default();
     let end = Instant::now() + PURGE_TIME;
     while !sweeper.sweep(&*server.store, &removals).await.map_err(failed)? {
-        let is_damaged = server.store.damage().get().is_some();
-        pause_before(end, if is_damaged { ScrubError::Damaged } else { ScrubError::Pinned })
-            .await?;
+        if server.store.damage().get().is_some() {
+            pause_before(end, ScrubError::Damaged).await?;
+        } else {
+            // No time limit, because the readers take as long as the history is large.
+            report(ScrubStage::WaitingForReaders);
+            sleep(POLL_INTERVAL).await;
+        }
     }
     if server.store.damage().is_unreliable() {
         return Err(ScrubError::Damaged);
     }
+    report(ScrubStage::Rewriting);
     // The store has no deleted text for readers any more, so the next index will have none.
     let index = Arc::clone(history.search_index());
     let cleared = spawn_blocking(move || index.clear()).await;
@@ -93,6 +110,7 @@ pub async fn scrub(server: &ServerHandle, history: &History) -> Result<(), Scrub
         return Err(ScrubError::DiskFull);
     }
     let last = server.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index);
+    report(ScrubStage::PurgingLog);
     server.node.discard_log(last);
     let end = Instant::now() + PURGE_TIME;
     while server.store.bounds().purged.is_none_or(|id| id.index < last) {

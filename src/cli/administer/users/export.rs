@@ -4,8 +4,10 @@ use super::args::NamedArgs;
 use super::requests::{conversations, description, devices, send};
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::warn;
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::reserve::Reserve;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::users::{Exported, ExportedFile, MessageEntry, Order};
 use rustchat_chat::files::safe_name;
 use serde::Serialize;
@@ -27,10 +29,14 @@ pub(super) async fn export(who: &NamedArgs, files: Option<&Path>) -> Outcome {
     print_export("conversation", &conversations(who).await?.0)?;
     let mut is_incomplete = false;
     let mut after = None;
+    let mut count = 0;
+    let meter = Meter::step("exporting messages");
     loop {
         let Exported { page, incomplete } = send(who, Order::Export { after }).await?.fields;
         is_incomplete |= incomplete;
         print_export("message", &page.entries.0)?;
+        count += page.entries.0.len();
+        meter.set(Progress::step(format!("exporting messages: {count} so far")));
         if let Some(directory) = files {
             for message in &page.entries.0 {
                 save_file(who, message, directory).await?;

@@ -13,10 +13,12 @@ use crate::cli::codes::{new_code, password_link};
 use crate::cli::connection::api::ask;
 use crate::cli::console::json::print_done;
 use crate::cli::console::output::warn;
+use crate::cli::console::progress::Meter;
 use crate::cli::console::prompt::new_password_from;
 use crate::cli::console::weak_password::weakness;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::AdminArgs;
+use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest, UserEntry};
 use rustchat_admin_api::{ADD_USERS, Answer, Request};
 use rustchat_chat::limits;
@@ -270,11 +272,13 @@ fn make_secrets(
     if !handout.has_links && rows.len() > HASHED_AT_ONCE {
         warn(&format!("hashing {} passwords, which takes a while", rows.len()));
     }
+    let meter = Meter::start(Progress::part("hashing passwords", 0, rows.len() as u64));
     let mut users = Vec::new();
     for (row, recipient) in rows.iter().zip(&mut handout.recipients) {
         let name = row.name.as_str();
         let secret = row.password.given().map_or_else(new_code, str::to_owned);
         users.push(hashed(name, &row.full_name, &secret, handout.has_links)?);
+        meter.advance(1);
         if handout.has_links {
             recipient.secret = password_link(target, name, &secret);
         } else if row.password.given().is_none() {

@@ -1,5 +1,6 @@
 //! Makes the plan of a stopped server, and reads and writes plans as files.
 
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::data_location::{ServerData, refused};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::outcome::{Failure, Kind};
@@ -20,6 +21,7 @@ pub(super) fn make_plan(
     ServerData { location, options }: &ServerData,
 ) -> Result<(Plan, Survey), Failure> {
     let _owner = KeepOwner::of_data(location);
+    let _meter = Meter::step("reading the server's data");
     let survey = stores::survey(location).map_err(refused)?;
     let plan = Plan::of(location, &survey, rfc3339(now_ms()))?;
     Ok((Plan { options: options.clone(), ..plan }, survey))

@@ -5,6 +5,7 @@ use super::advice::merge_steps;
 use super::plan_file::{make_plan, read};
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::print_line;
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::data_location::{DataLocationArgs, refused, with_store};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::installed::Machine;
@@ -13,6 +14,7 @@ use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
 use crate::cli::shared_args::TrustArgs;
 use crate::stores;
+use rustchat_admin_api::progress::Progress;
 use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::quorum::{check, recover};
 use rustchat_backup::recovery::{plan, rollback};
@@ -56,7 +58,9 @@ pub(super) fn run(
     let _owner = KeepOwner::of_data(&location);
     let node_id = now.node_id()?;
     let (copy, recovered) = wait_for(async {
+        let meter = Meter::step("step 1 of 2: copying the old data");
         let copy = copy_aside(&location).await?;
+        meter.set(Progress::step("step 2 of 2: recovering"));
         let recovered =
             with_store(&location, node_id, async |store| Ok(recover(&*store, &now, bump).await?));
         Ok((copy, recovered.await?))

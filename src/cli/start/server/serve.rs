@@ -155,7 +155,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     });
     let served = Box::pin(server::run(
         config,
-        Some(Arc::new(rustchat_admin::Admin)),
+        Some(Arc::new(rustchat_admin::Admin::default())),
         stop.clone(),
         ready,
         pulse.clone(),
