@@ -106,6 +106,7 @@ pub(super) struct ServerView {
     pub node_id: NodeId,
     pub version: String,
     pub has_joined: bool,
+    pub has_leader: bool,
     pub is_voter: bool,
     /// The checks of `health` that fail.
     pub obstacles: Vec<String>,

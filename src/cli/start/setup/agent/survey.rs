@@ -58,6 +58,7 @@ fn server(status: &Status) -> ServerView {
         node_id: status.node_id,
         version: status.version.clone(),
         has_joined: health::is_joined(status),
+        has_leader: status.leader.is_some(),
         is_voter: status.members.iter().any(|own| own.raft_id == status.raft_id && own.voter),
         obstacles: failed.map(|check| format!("{}: {}", check.name, check.text)).collect(),
         has_all_copies: health::copies(status).ok,

@@ -6,7 +6,7 @@ use super::host::Host;
 use super::inherit::{Inherited, Overrides, inherit};
 use super::program::Program;
 use super::proposal::{Proposal, interrupted};
-use super::waiting::{self, COPY_TIME};
+use super::waiting::{self, Deadline};
 use crate::cli::console::output::{print_text, warn};
 use crate::cli::console::prompt::password_from;
 use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
@@ -27,6 +27,8 @@ use std::time::Duration;
 
 /// A learner is refused its vote while it is behind.
 const PROMOTION_INTERVAL: Duration = Duration::from_secs(1);
+/// Time for a learner that has the snapshot to catch up with the log.
+const PROMOTION_TIME: Duration = Duration::from_secs(2 * 3600);
 
 pub(in crate::cli::start::setup) async fn replace(args: &ReplaceArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
@@ -271,7 +273,7 @@ impl Join {
         self.promote().await?;
         let is_done = |view: &ClusterView| view.is_ready(node_id) && view.is_settled;
         let goal = "the history has all its copies";
-        waiting::until(&mut self.hosts, goal, COPY_TIME, &is_done).await.map(drop)
+        waiting::until(&mut self.hosts, goal, Deadline::of_copy(node_id), &is_done).await.map(drop)
     }
 
     /// A replacement gets its predecessor's vote by itself.
@@ -280,14 +282,16 @@ impl Join {
         let votes = |view: &ClusterView| view.server(node_id).is_some_and(|own| own.is_voter);
         let has_joined =
             |view: &ClusterView| view.server(node_id).is_some_and(|own| own.has_joined);
-        let began = tokio::time::Instant::now();
+        let deadline = || Deadline::of_copy(node_id);
+        let mut joined_at = None;
         let mut last_refusal = String::new();
         while !votes(
-            &waiting::until(&mut self.hosts, "it has joined", COPY_TIME, &has_joined).await?,
+            &waiting::until(&mut self.hosts, "it has joined", deadline(), &has_joined).await?,
         ) {
+            let joined_at = *joined_at.get_or_insert_with(tokio::time::Instant::now);
             match self.hosts[1].rustchat(&format!("member promote {node_id}")).await {
                 Ok(()) => break,
-                Err(why) if began.elapsed() > COPY_TIME => return Err(why),
+                Err(why) if joined_at.elapsed() > PROMOTION_TIME => return Err(why),
                 Err(why) if why.to_string() == last_refusal => {}
                 Err(why) => {
                     last_refusal = why.to_string();

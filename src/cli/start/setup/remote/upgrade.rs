@@ -177,6 +177,7 @@ mod tests {
             node_id: NodeId(id),
             version: VERSION.to_owned(),
             has_joined: true,
+            has_leader: true,
             is_voter: true,
             obstacles: Vec::new(),
             has_all_copies: true,

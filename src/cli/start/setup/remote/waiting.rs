@@ -5,35 +5,65 @@ use crate::cli::console::output::print_lines;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::start::setup::files::SERVICE;
 use crate::cli::start::setup::protocol::{ClusterView, Gateways, Request};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::show_duration;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// The unit waits as long for a start.
 pub(super) const START_TIME: Duration = Duration::from_secs(300);
-/// A large history takes this long to copy.
-pub(super) const COPY_TIME: Duration = Duration::from_secs(2 * 3600);
+/// Time for which a new server may be without a leader. With one, it may copy the history for any
+/// time.
+const CONTACT_TIME: Duration = Duration::from_secs(2 * 3600);
 /// The status shows the effect of a reload within this time.
 const RELOAD_TIME: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
 
+/// When to give up waiting.
+pub(super) struct Deadline {
+    within: Duration,
+    since: Instant,
+    /// The time begins anew whenever this server is seen with a leader.
+    copying: Option<NodeId>,
+}
+
+impl Deadline {
+    /// For a server that copies the history, which takes as long as the history is large.
+    pub(super) fn of_copy(node_id: NodeId) -> Self {
+        Self { within: CONTACT_TIME, since: Instant::now(), copying: Some(node_id) }
+    }
+
+    fn is_over(&mut self, view: &ClusterView) -> bool {
+        if self.copying.and_then(|id| view.server(id)).is_some_and(|server| server.has_leader) {
+            self.since = Instant::now();
+        }
+        self.since.elapsed() > self.within
+    }
+}
+
+impl From<Duration> for Deadline {
+    fn from(within: Duration) -> Self {
+        Self { within, since: Instant::now(), copying: None }
+    }
+}
+
 /// Polls the cluster from the first host. Fails at once if the service of any has failed.
 pub(super) async fn until(
     hosts: &mut [Host],
     goal: &str,
-    within: Duration,
+    deadline: impl Into<Deadline>,
     is_reached: &dyn Fn(&ClusterView) -> bool,
 ) -> Result<ClusterView, Failure> {
-    let began = Instant::now();
+    let mut deadline = deadline.into();
     let mut next_report = None;
     loop {
         let view = hosts[0].survey().await?;
         if is_reached(&view) {
             return Ok(view);
         }
-        if began.elapsed() > within {
-            let time = show_duration(within);
+        if deadline.is_over(&view) {
+            let time = show_duration(deadline.within);
             let text = format!("waited {time} in vain until {goal}:\n{}", view.table);
             return Err(Failure::text(Kind::Again, text));
         }
@@ -75,4 +105,36 @@ pub(super) async fn for_gateways(hosts: &mut [Host]) -> Result<(), Failure> {
         return Err(Failure::text(Kind::Again, text));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::start::setup::protocol::ServerView;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_copy_may_take_any_time_while_the_server_has_a_leader() {
+        let view = |has_leader| {
+            let server = ServerView {
+                node_id: NodeId(4),
+                version: String::new(),
+                has_joined: false,
+                has_leader,
+                is_voter: false,
+                obstacles: Vec::new(),
+                has_all_copies: false,
+                has_last_copy: false,
+                is_drained: false,
+                gateways: Gateways::Usable,
+            };
+            ClusterView { servers: vec![server], ..ClusterView::default() }
+        };
+        let mut copy = Deadline::of_copy(NodeId(4));
+        let mut start = Deadline::from(START_TIME);
+        tokio::time::advance(2 * CONTACT_TIME).await;
+        assert!(start.is_over(&view(true)));
+        assert!(!copy.is_over(&view(true)) && !copy.is_over(&view(false)));
+        tokio::time::advance(2 * CONTACT_TIME).await;
+        assert!(copy.is_over(&view(false)));
+    }
 }
