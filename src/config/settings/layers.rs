@@ -67,8 +67,9 @@ pub const KEYS: [&str; TABLE.len()] = {
 /// Another variable for `log.level`, which all commands read.
 const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
 /// Variables that other commands read, and that must not cause a warning.
-const OTHER_VARIABLES: [&str; 9] = [
+const OTHER_VARIABLES: [&str; 10] = [
     FILE_VARIABLE,
+    "RUSTCHAT_BACKUP_COMPRESS",
     "RUSTCHAT_BACKUP_RECIPIENTS",
     "RUSTCHAT_CHAT_CONFIG",
     "RUSTCHAT_DISCOVERY",

@@ -38,7 +38,8 @@ fn the_timer_encrypts_and_rotates_and_each_key_restores() {
     assert!(has_secret(&fs::read(site.path(plain["file"].as_str().unwrap())).unwrap()));
     let mut timer = site.on(1, "backup create --dir all --keep 1");
     timer.env("RUSTCHAT_BACKUP_RECIPIENTS", format!("{}, {}", one.to_public(), two.to_public()));
-    for _ in 0..2 {
+    for compress in ["true", "true", "false"] {
+        timer.env("RUSTCHAT_BACKUP_COMPRESS", compress);
         assert!(ends(&timer.output().unwrap(), 0).contains(": deleted"));
     }
     let left: Vec<_> = fs::read_dir(site.path("all")).unwrap().map(Result::unwrap).collect();
@@ -100,4 +101,22 @@ fn wrong_keys_and_damage_are_told_apart_and_change_nothing() {
     site.run(1, 77, "backup restore west.age --identity other --move-aside");
     site.run(1, 64, "backup verify west.age --identity etc-1/nodes.conf");
     assert!(!site.path("the data/west/1.damaged-1").exists());
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_backup_is_compressed_before_it_is_encrypted() {
+    let mut site = with_a_secret();
+    let own = key(&site, "own");
+    let create = format!("backup create --dir all --compress --recipient {}", own.to_public());
+    let created = site.json(1, 0, &create);
+    let file = created["file"].as_str().unwrap();
+    assert!(file.ends_with(".backup.zst.age"), "{file}");
+    let whole = fs::read(site.path(file)).unwrap();
+    assert!(has_secret(&zstd::decode_all(&age::decrypt(&own, &whole).unwrap()[..]).unwrap()));
+    site.stop(1);
+    fs::write(site.path("cut"), &whole[..whole.len() - 1]).unwrap();
+    site.run(1, 65, "backup restore cut --identity own --move-aside");
+    site.run(1, 0, &format!("backup restore {file} --identity own --move-aside"));
+    assert!(site.run(1, 0, "store check --dump").contains(SECRET));
 }

@@ -2,6 +2,7 @@
 //! `RUSTCHAT_CONFIG` replaces `/etc/rustchat/rustchat.toml`; `tests/packages` uses the real one.
 
 mod backups;
+mod compressed;
 #[cfg(feature = "age")]
 mod encrypted;
 mod repairs;

@@ -2,6 +2,7 @@
 
 use crate::cli::machine::data_location::{DataLocationArgs, StoreLocationArgs};
 use crate::cli::shared_args::AdminArgs;
+use clap::builder::FalseyValueParser;
 use clap::{Args, Subcommand};
 use rustchat_backup::BackupRequest;
 use std::path::PathBuf;
@@ -93,6 +94,9 @@ pub struct CreateArgs {
     /// RUSTCHAT_BACKUP_RECIPIENTS]
     #[arg(long, value_name = "age1…")]
     pub recipient: Vec<String>,
+    /// Compress the backup with zstd. Versions up to 0.4 can read it only after `zstd --decompress`
+    #[arg(long, env = "RUSTCHAT_BACKUP_COMPRESS", value_parser = FalseyValueParser::new())]
+    pub compress: bool,
     /// Allow a stale or incomplete backup. Use this if there is no quorum, if all replicas of a
     /// shard are down, or if a stopped server cannot apply the rest of its Raft log
     #[arg(long)]

@@ -4,6 +4,7 @@
 use super::args::CreateArgs;
 use super::read::verify;
 use super::report::{document, print_verdict};
+use super::rotation::Encoding;
 use super::target::BackupFile;
 use super::{fetch, rotation};
 use crate::cli::connection::api::{endpoints, read};
@@ -44,7 +45,12 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     // Before the backup, which may need their space.
     let mut deleted =
         if args.keep.is_some() { rotation::delete_abandoned(&dir)? } else { Vec::new() };
-    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), &recipients, reserve)?;
+    let mut target = BackupFile::new(
+        args.out.as_ref().unwrap_or(&unnamed),
+        args.compress,
+        &recipients,
+        reserve,
+    )?;
     let server = if let Some(StoppedServer { location, node_id }) = stopped {
         let _owner = KeepOwner::of_data(&location);
         wait_for(with_store(&location, node_id, async |store| {
@@ -64,19 +70,21 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         Some(server)
     };
     let own_key = target.finish()?;
-    let checked = verify(target.part(), &own_key).map_err(|why| {
+    let checked = verify(target.part(), &own_key).map(|file| file.checked).map_err(|why| {
         // The server stopped or the connection broke during the transfer. The server's data is not
         // damaged.
         let is_cut = server.is_some() && why.kind == Kind::Data;
         if is_cut { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
-    let is_encrypted = !recipients.is_empty();
+    let encoding = Encoding { is_compressed: args.compress, is_encrypted: !recipients.is_empty() };
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
-    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), is_encrypted));
+    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), encoding));
     let file = args.out.clone().unwrap_or_else(named);
     target.persist(&file)?;
     if !args.json {
-        print_verdict(&file, if is_encrypted { "ok, encrypted" } else { "ok" }, &checked)?;
+        let compressed = if encoding.is_compressed { ", compressed" } else { "" };
+        let encrypted = if encoding.is_encrypted { ", encrypted" } else { "" };
+        print_verdict(&file, &format!("ok{compressed}{encrypted}"), &checked)?;
     }
     // A stale backup may lack any number of messages, so it does not silence the alert.
     if !checked.head.stale
@@ -96,7 +104,8 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     if args.json {
         let mut document = document(&file, &checked);
         document["deleted"] = deleted.collect();
-        document["encrypted"] = is_encrypted.into();
+        document["compressed"] = encoding.is_compressed.into();
+        document["encrypted"] = encoding.is_encrypted.into();
         return print_json_line(document);
     }
     for old in deleted {

@@ -6,7 +6,7 @@ use crate::cli::outcome::{Failure, Kind};
 use age::stream::StreamWriter;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
 use std::fs::File;
-use std::io::{self, BufReader, Read, Write};
+use std::io::{self, BufRead, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -23,7 +23,10 @@ impl Identities {
         Ok(Self(all))
     }
 
-    pub(super) fn decrypt(&self, file: BufReader<File>) -> Result<Box<dyn Read + Send>, Failure> {
+    pub(super) fn decrypt(
+        &self,
+        file: impl BufRead + Send + 'static,
+    ) -> Result<Box<dyn Read + Send>, Failure> {
         let decryptor = Decryptor::new_buffered(file).map_err(failure)?;
         if decryptor.is_scrypt() {
             return Err(Failure::usage(

@@ -2,15 +2,16 @@
 
 use super::args::ReadArgs;
 use super::encryption::Identities;
-use super::read::{about, open, verify};
+use super::read::{Verified, about, open, verify};
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::print_line;
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::data_location::{DataLocationArgs, node_id_at, with_store};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::runtime::wait_for;
-use rustchat_backup::{Checked, Merge, Merged};
+use rustchat_backup::{Merge, Merged};
 use rustchat_store::Store;
 use rustchat_store::check::DataLocation;
 use serde_json::json;
@@ -28,7 +29,7 @@ pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -
     let reserve = Reserve::of_store(&location);
     wait_for(async {
         if let DataLocation::Database(database) = &location {
-            let bytes = files.iter().flat_map(std::fs::metadata).map(|file| file.len()).sum();
+            let bytes = backups.iter().map(|(_, backup)| backup.bytes).sum();
             check_database(database, |_| bytes).await?;
         }
         let merged = with_store(&location, node_id, async |store| {
@@ -62,16 +63,19 @@ fn in_words(messages: u64, files: u64) -> String {
 
 fn merge(
     store: Arc<dyn Store>,
-    backups: &[(PathBuf, Checked)],
+    backups: &[(PathBuf, Verified)],
     identities: &Identities,
     reserve: &Reserve,
 ) -> Result<Merged, Failure> {
     let mut merge = Merge::begin(store)?;
-    for (file, checked) in backups {
+    for (file, Verified { checked, .. }) in backups {
         merge.accepts(&checked.head).map_err(|why| about(file, why))?;
     }
     for (file, _) in backups {
-        merge.add(reserve.limit(open(file, identities)?)).map_err(|why| about(file, why))?;
+        merge
+            .add(reserve.limit(open(file, identities, "merging")?))
+            .map_err(|why| about(file, why))?;
     }
+    let _meter = Meter::step("counting the messages that are still missing");
     Ok(merge.finish()?)
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod args;
 
+mod compression;
 mod create;
 #[cfg_attr(not(feature = "age"), path = "without_age.rs")]
 mod encryption;
@@ -25,12 +26,12 @@ pub(crate) fn run(command: &BackupCommand) -> Outcome {
     match command {
         BackupCommand::Create(args) => create::run(args),
         BackupCommand::Inspect { file, read } => {
-            let opened = open(file, &Identities::read(&read.identity)?)?;
+            let opened = open(file, &Identities::read(&read.identity)?, "reading")?;
             let checked = inspect(opened, |_, _| Ok(())).map_err(|why| about(file, why))?;
             if read.json { print_json_line(document(file, &checked)) } else { print(&checked) }
         }
         BackupCommand::Verify { file, read } => {
-            let checked = verify(file, &Identities::read(&read.identity)?)?;
+            let checked = verify(file, &Identities::read(&read.identity)?)?.checked;
             match read.json {
                 true => print_json_line(document(file, &checked)),
                 false => print_verdict(file, "whole", &checked),

@@ -3,7 +3,7 @@
 
 use super::args::RestoreArgs;
 use super::encryption::Identities;
-use super::read::{open, verify};
+use super::read::{Verified, open, verify};
 use super::report::{document, summary};
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::{print_line, warn};
@@ -34,7 +34,7 @@ use tokio::task::spawn_blocking;
 pub(super) fn run(args: &RestoreArgs) -> Outcome {
     let file = &args.file;
     let identities = Identities::read(&args.read.identity)?;
-    let checked = verify(file, &identities)?;
+    let Verified { checked, bytes } = verify(file, &identities)?;
     if checked.head.is_partial() && !args.partial_ok {
         let text = format!(
             "{} has only {} of {SLOTS} slots of the history: restore a whole backup, or this one \
@@ -50,8 +50,7 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
     let _owner = KeepOwner::of_data(location);
     let old = if args.move_aside { later_state(location, &checked) } else { None };
     let reserve = Reserve::of_store(location);
-    let bytes = std::fs::metadata(file)?.len();
-    let from = reserve.limit(open(file, &identities)?);
+    let from = reserve.limit(open(file, &identities, "restoring")?);
     let (moved, state) = wait_for(async {
         match location {
             DataLocation::Directory(_) => reserve.check(embedded::bytes_to_import(bytes))?,

@@ -10,12 +10,21 @@ use std::time::Duration;
 
 /// Sorts by time, and is safe in file names and shells.
 const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
-/// Follows the name of an encrypted backup.
+/// Follows the name of a compressed backup.
+const COMPRESSED: &str = ".zst";
+/// Ends the name of an encrypted backup.
 const ENCRYPTED: &str = ".age";
 /// The base of a temporary file's name while the cluster is unknown.
 pub(super) const UNNAMED: &str = ".rustchat-backup";
 /// A temporary file that was not written for this long belongs to a process that was killed.
 const ABANDONED: Duration = Duration::from_secs(12 * 3600);
+
+/// How a backup is stored in its file.
+#[derive(Clone, Copy)]
+pub(super) struct Encoding {
+    pub is_compressed: bool,
+    pub is_encrypted: bool,
+}
 
 /// The start of the names of a cluster's backups. With the ID in it, a new cluster of the same name
 /// never deletes the backups of a lost one.
@@ -24,9 +33,10 @@ pub(super) fn prefix(name: &str, id: &str) -> String {
     text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
 }
 
-pub(super) fn name(prefix: &str, now: Timestamp, is_encrypted: bool) -> String {
-    let end = if is_encrypted { ENCRYPTED } else { "" };
-    format!("{prefix}{}.backup{end}", now.strftime(TIME))
+pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
+    let compressed = if encoding.is_compressed { COMPRESSED } else { "" };
+    let encrypted = if encoding.is_encrypted { ENCRYPTED } else { "" };
+    format!("{prefix}{}.backup{compressed}{encrypted}", now.strftime(TIME))
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back.
@@ -38,6 +48,7 @@ pub(super) fn prune(
 ) -> Result<Vec<PathBuf>, Failure> {
     let mut backups = list(dir, |name| {
         let plain = name.strip_suffix(ENCRYPTED).unwrap_or(name);
+        let plain = plain.strip_suffix(COMPRESSED).unwrap_or(plain);
         let time = plain.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
         time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok())
     })?;
@@ -85,7 +96,8 @@ mod tests {
             path
         };
         let at = |prefix: &str, second| {
-            create(&name(prefix, Timestamp::from_second(second).unwrap(), second % 2 == 0))
+            let encoding = Encoding { is_compressed: second < 4, is_encrypted: second % 2 == 0 };
+            create(&name(prefix, Timestamp::from_second(second).unwrap(), encoding))
         };
         let own = prefix("west", "0123456789abcdef");
         let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));

@@ -1,9 +1,13 @@
 //! The output file of a backup, which appears under its name only when it is complete.
 
+use super::compression::Compressor;
 use super::encryption::{Encrypter, Identities};
+use crate::cli::console::progress::Meter;
 use crate::cli::machine::archive::{already_exists, failed};
 use crate::cli::machine::reserve::Reserve;
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_admin_api::progress::Progress;
+use rustchat_chat::text::units::size_in_words;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -17,9 +21,13 @@ const SYNC_BYTES: usize = 1024 * 1024;
 pub(super) struct BackupFile {
     part: PathBuf,
     file: File,
+    /// Comes before the encrypter, because encrypted data cannot be compressed.
+    compressor: Option<Compressor>,
     /// Writes to `file`, if the backup has recipients.
     encrypter: Option<Encrypter>,
     reserve: Reserve,
+    /// Started by the first write, after any prompts of the login.
+    meter: Option<Meter>,
     written: u64,
     unsynced: usize,
     is_renamed: bool,
@@ -27,8 +35,14 @@ pub(super) struct BackupFile {
 
 impl BackupFile {
     /// Creates the temporary file, readable by this user only. Fails if the final file exists.
-    pub(super) fn new(to: &Path, recipients: &[String], reserve: Reserve) -> Result<Self, Failure> {
+    pub(super) fn new(
+        to: &Path,
+        compress: bool,
+        recipients: &[String],
+        reserve: Reserve,
+    ) -> Result<Self, Failure> {
         refuse_to_overwrite(to)?;
+        let compressor = compress.then(Compressor::new).transpose()?;
         let mut part = to.as_os_str().to_owned();
         part.push(format!(".{:016x}.part", rand::random::<u64>()));
         let part = PathBuf::from(part);
@@ -39,7 +53,9 @@ impl BackupFile {
         let mut target = Self {
             part,
             file,
+            compressor,
             encrypter: None,
+            meter: None,
             reserve,
             written: 0,
             unsynced: 0,
@@ -57,6 +73,16 @@ impl BackupFile {
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        match self.compressor.as_mut().map(|compressor| compressor.compress(bytes)) {
+            Some(compressed) => self.store(&compressed?)?,
+            None => self.store(bytes)?,
+        }
+        let text = format!("writing the backup: {}", size_in_words(self.written));
+        self.meter.get_or_insert_with(|| Meter::step("")).set(Progress::step(text));
+        Ok(())
+    }
+
+    fn store(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         if let Err(why) = self.reserve.check(bytes.len() as u64) {
             let advice = "Delete older backups and lower --keep, or add --without-files";
             let text = format!("no backup was made: {}. {advice}", why.before(self.written));
@@ -74,6 +100,10 @@ impl BackupFile {
 
     /// Completes the temporary file. Returns the key with which it can be read.
     pub(super) fn finish(&mut self) -> Result<Identities, Failure> {
+        if let Some(compressor) = self.compressor.take() {
+            self.store(&compressor.finish()?)?;
+        }
+        self.meter = None;
         let own = self.encrypter.take().map(Encrypter::finish).transpose();
         let own = own.map_err(|why| failed(&self.part, &why))?;
         self.sync()?;

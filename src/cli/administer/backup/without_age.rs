@@ -2,7 +2,7 @@
 
 use crate::cli::outcome::Failure;
 use std::fs::File;
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead, Read};
 use std::path::PathBuf;
 
 fn missing() -> Failure {
@@ -17,7 +17,7 @@ impl Identities {
         if files.is_empty() { Ok(Self(())) } else { Err(missing()) }
     }
 
-    pub(super) fn decrypt(&self, _: BufReader<File>) -> Result<Box<dyn Read + Send>, Failure> {
+    pub(super) fn decrypt(&self, _: impl BufRead) -> Result<Box<dyn Read + Send>, Failure> {
         Err(missing())
     }
 }
