@@ -119,7 +119,7 @@ impl From<rustchat_client_core::SearchError> for Failure {
         use rustchat_client_core::SearchError as E;
         match error {
             E::Client(error) => error.into(),
-            older @ E::Older => Self::new(Kind::Unavailable, older),
+            older @ (E::Older | E::Unsupported) => Self::new(Kind::Unavailable, older),
         }
     }
 }

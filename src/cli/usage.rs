@@ -15,6 +15,7 @@ const PASSWORD_COMMANDS: [&str; 2] = ["passwd", "reset-password"];
 /// # Errors
 /// The text to print instead of running a command: a mistake, the help or the version.
 pub fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
+    let words = &with_exclusions_as_values(words);
     let error = match Cli::try_parse_from(words) {
         Ok(cli) => return Ok(cli),
         // Only now is the help put together, which a command that runs does not need.
@@ -30,6 +31,19 @@ pub fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
     }
     // clap and the parsers of values quote arguments, so they get the masked ones to complain of.
     Err(Cli::try_parse_from(masked).err().unwrap_or_else(|| clap::Error::new(error.kind())))
+}
+
+/// clap would read `-from:bob` in a search as short options. A leading space prevents that, and
+/// does not change the query.
+fn with_exclusions_as_values(words: &[OsString]) -> Vec<OsString> {
+    let is_search = words.get(1).is_some_and(|command| command == "search");
+    let escaped = |word: &OsString| {
+        let text = word.to_str().filter(|_| is_search)?;
+        let (key, _) = text.split_once([':', '：'])?;
+        let is_exclusion = ["-from", "-in"].iter().any(|known| known.eq_ignore_ascii_case(key));
+        is_exclusion.then(|| format!(" {text}").into())
+    };
+    words.iter().map(|word| escaped(word).unwrap_or_else(|| word.clone())).collect()
 }
 
 /// The unexpected argument of a command that sets a password.

@@ -157,6 +157,7 @@ impl<E> Driver<E> {
                 .starting_at(shared.take_start_positions())
                 .recording_into(shared.log_entries.clone())
                 .newest_first(options.is_newest_first)
+                .reading_public_rooms(options.reads_public_rooms)
                 .reading_invitations(options.reads_invitations)
                 .naming_device(options.device_name.clone()),
             options: options.clone(),

@@ -11,6 +11,7 @@ use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Pin;
 use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
@@ -81,7 +82,8 @@ async fn write_timeline(
     out: &mut impl Write,
     directory: Option<FileDirectory<'_>>,
 ) -> Result<Exported, ExportError> {
-    let Scope { id, visible_from, topic, other } = find(client, &request.conversation).await?;
+    let Scope { id, visible_from, topic, other, pins } =
+        find(client, &request.conversation).await?;
     // Timestamps never decrease unless the other user belongs to another cluster.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
     let times = request.from_ms..request.to_ms;
@@ -95,7 +97,10 @@ async fn write_timeline(
     }
     let is_wanted = directory.is_some() || request.format == ExportFormat::Json;
     let mut files = Files { client, is_wanted, directory, missing: Vec::new() };
-    let pins = client.pins(id).await?;
+    let pins = match pins {
+        Some(pins) => client.pinned_texts(id, pins).await?,
+        None => client.pins(id).await?,
+    };
     for run in &pins {
         files.add(run, &mut transcript).await?;
     }
@@ -253,6 +258,8 @@ struct Scope {
     topic: String,
     /// The other user, in a direct conversation.
     other: Option<FoundUser>,
+    /// Set in a room that the user has not joined, whose pins the client does not follow.
+    pins: Option<Vec<Pin>>,
 }
 
 /// Finds a room, or the conversation with a user, by name.
@@ -260,13 +267,22 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     let unknown = ClientError::Refused(Refusal::NoSuchConversation);
     if let Some(title) = name.strip_prefix('#') {
         let rooms = client.rooms(title).await?;
-        let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
+        let mut room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
+        let mut pins = None;
+        if room.room.as_ref().is_some_and(|room| !room.role.is_present()) {
+            match client.preview_room(room.id).await {
+                Ok(preview) => (room, pins) = (preview.room, Some(preview.pins)),
+                // Such a server rejects the first read, unless the user may read the room.
+                Err(ClientError::Refused(Refusal::OldServers)) => {}
+                Err(error) => return Err(error),
+            }
+        }
         let RoomInfo { visible_from, topic, .. } = room.room.unwrap_or_default();
-        return Ok(Scope { id: room.id, visible_from, topic, other: None });
+        return Ok(Scope { id: room.id, visible_from, topic, other: None, pins });
     }
     let other = client.lookup(name).await?;
     let id = other.conversation.ok_or(unknown)?;
-    Ok(Scope { id, visible_from: Seq::FIRST, topic: String::new(), other: Some(other) })
+    Ok(Scope { id, visible_from: Seq::FIRST, topic: String::new(), other: Some(other), pins: None })
 }
 
 /// The seq at which reading starts. Found by a search for the last message before the start time.
@@ -290,7 +306,9 @@ async fn first(client: &Client, request: &ExportRequest) -> Result<Seq, ClientEr
             }
             Err(SearchError::Client(error)) => return Err(error),
             // There is no earlier message, or the server cannot search.
-            Ok(SearchPart::End { .. }) | Err(SearchError::Older) => break,
+            Ok(SearchPart::End { .. }) | Err(SearchError::Older | SearchError::Unsupported) => {
+                break;
+            }
         }
     }
     Ok(Seq::FIRST)

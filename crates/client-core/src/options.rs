@@ -14,6 +14,7 @@ pub struct StartOptions {
     pub(super) is_newest_first: bool,
     pub(super) reads_in_outage: bool,
     pub(super) reads_invitations: bool,
+    pub(super) reads_public_rooms: bool,
     pub(super) reports_delays: bool,
     pub(super) reports_details: bool,
     pub(super) reports_waiting: bool,
@@ -93,6 +94,13 @@ impl StartOptions {
     /// mentions.
     pub const fn read_invitations(mut self, reads: bool) -> Self {
         self.reads_invitations = reads;
+        self
+    }
+
+    /// With `true`, requests for history, threads and files also work in public rooms that the user
+    /// has not joined, and the list of rooms includes archived ones. Nothing is pushed from them.
+    pub const fn read_public_rooms(mut self, reads: bool) -> Self {
+        self.reads_public_rooms = reads;
         self
     }
 

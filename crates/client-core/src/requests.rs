@@ -12,8 +12,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange, UploadPart};
 use rustchat_wire::message::{
     ChangePassword, ConversationInfo, CountReplies, DeviceCertificate, DeviceInfo, Fetch,
-    FetchThread, IrcAccess, IrcServer, Matches, Member, NewToken, PushInfo, Reply, ReplyCounts,
-    Request, Search, ServerFeatures, Thread, next_request_number,
+    FetchThread, FoundRoom, IrcAccess, IrcServer, Matches, Member, NewToken, PushInfo, Reply,
+    ReplyCounts, Request, RoomPreview, Search, ServerFeatures, Thread, next_request_number,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -83,6 +83,7 @@ pub enum Question {
         conversation: ConversationId,
         seqs: SeqRange,
     },
+    PreviewRoom(ConversationId),
     /// Searches messages. Has several answers.
     Search(SearchQuery),
     SetAttribute(Attribute),
@@ -136,6 +137,7 @@ pub enum Answer {
     PushInfo(PushInfo),
     Thread(Thread),
     ReplyCounts(ReplyCounts),
+    RoomPreview(Box<RoomPreview>),
     IrcServers {
         servers: Vec<IrcServer>,
         unknown: Vec<String>,
@@ -170,6 +172,8 @@ pub enum SearchPart {
         back_to_ms: u64,
         /// Number of messages that have been searched.
         searched: u64,
+        /// The rooms of `runs` that the user has not joined.
+        rooms: Vec<FoundRoom>,
     },
     /// The search is complete.
     End {
@@ -380,6 +384,7 @@ impl Requests {
             Reply::PushInfo(info) => (info.request, Answer::PushInfo(info)),
             Reply::Thread(thread) => (thread.request, Answer::Thread(thread)),
             Reply::ReplyCounts(counts) => (counts.request, Answer::ReplyCounts(counts)),
+            Reply::RoomPreview(it) => (it.request, Answer::RoomPreview(Box::new(it))),
             Reply::RoomList { request, rooms, more } => (request, Answer::Rooms { rooms, more }),
             Reply::MemberList { request, members, more, .. } => {
                 (request, Answer::Members { members, more })
@@ -413,7 +418,9 @@ impl Requests {
         {
             // A gap is given up only if the user may not read it. Otherwise the inbox asks again.
             return Some(match refusal {
-                Refusal::NotMember | Refusal::NoSuchConversation => Routed::Left(conversation),
+                Refusal::NotMember | Refusal::Banned | Refusal::NoSuchConversation => {
+                    Routed::Left(conversation)
+                }
                 _ => Routed::Gap(conversation, Vec::new()),
             });
         }
@@ -429,7 +436,7 @@ impl Requests {
     /// Handles results of a search. After a reconnect it begins again, so earlier results are
     /// dropped.
     fn matches(&mut self, now: u64, matches: Matches) -> Option<Routed> {
-        let Matches { request, mut runs, back_to_ms, searched } = matches;
+        let Matches { request, mut runs, back_to_ms, searched, rooms } = matches;
         let (at, asked) = self.in_flight.get_mut(&request).filter(|(_, a)| a.is_search())?;
         *at = now;
         let found = &mut asked.found;
@@ -437,7 +444,7 @@ impl Requests {
             let is_alone = run.bodies.len() == 1 && found.len() < limits::SEARCH_RESULTS;
             is_alone && found.insert((run.conversation, run.first_seq))
         });
-        let part = SearchPart::Found { runs, back_to_ms, searched };
+        let part = SearchPart::Found { runs, back_to_ms, searched, rooms };
         reply(asked.requester.clone(), Ok(Answer::Search(part)))
     }
 
@@ -518,6 +525,7 @@ fn frame(request: u32, question: &Question) -> Request {
         &Question::History { conversation, seqs: SeqRange { from, to }, current, with_changes } => {
             Request::Fetch(Fetch { request, conversation, from, to, current, with_changes })
         }
+        &Question::PreviewRoom(room) => Request::PreviewRoom { request, room },
         Question::Search(query) => Request::Search(Search {
             request,
             words: query.words.clone(),
@@ -526,6 +534,11 @@ fn frame(request: u32, question: &Question) -> Request {
             after_ms: query.after_ms,
             before_ms: query.before_ms,
             limit: query.limit,
+            whole_words: query.whole_words.clone(),
+            excluded_authors: query.excluded_authors.clone(),
+            excluded_places: query.excluded_places.clone(),
+            hide_bots: query.hide_bots,
+            public_rooms: query.public_rooms,
         }),
     }
 }

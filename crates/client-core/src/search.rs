@@ -1,4 +1,4 @@
-//! Parses search queries such as `disk "no space" from:bob in:#ops after:2h`.
+//! Parses search queries such as `disk "no space" word:db1 from:bob -in:#alerts after:2h`.
 
 mod saved;
 
@@ -10,7 +10,9 @@ use rustchat_chat::search::Pattern;
 use rustchat_chat::text::units;
 
 /// The conditions that can be typed, without the colon.
-const KEYS: [&str; 4] = ["from", "in", "before", "after"];
+const KEYS: &[&str] = &["from", "in", "before", "after", "word", "-from", "-in"];
+/// Those of version 0.4.0.
+const RELEASED_KEYS: &[&str] = &["from", "in", "before", "after"];
 
 /// The conditions of a search. Empty texts and zeros set no condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,6 +30,15 @@ pub struct SearchQuery {
     pub before_ms: u64,
     /// Maximum number of results.
     pub limit: u32,
+    /// Further words, which must not be parts of longer ones.
+    pub whole_words: Vec<String>,
+    pub excluded_authors: Vec<String>,
+    pub excluded_places: Vec<String>,
+    /// Leaves out the messages of bots and webhooks.
+    pub hide_bots: bool,
+    /// Also searches the public rooms that the user has not joined. Needs
+    /// [`StartOptions::read_public_rooms`](crate::StartOptions::read_public_rooms).
+    pub public_rooms: bool,
 }
 
 /// Why a text is not a valid query.
@@ -39,6 +50,8 @@ pub enum QueryError {
     Author,
     #[error("in: wants a room such as #ops, or a name such as bob")]
     Place,
+    #[error("word: wants a word such as db1")]
+    Word,
     /// The value of this condition is not a time.
     #[error("{0}: wants a date such as 2026-12-01, or 2h")]
     Time(&'static str),
@@ -61,19 +74,43 @@ impl SearchQuery {
     /// # Errors
     /// See [`QueryError`], whose texts are for people.
     pub fn parse(text: &str, now_ms: u64, zone: &TimeZone) -> Result<Self, QueryError> {
+        Self::parse_with(KEYS, text, now_ms, zone)
+    }
+
+    /// Like [`SearchQuery::parse`], but newer conditions are words, as in version 0.4.0.
+    ///
+    /// # Errors
+    /// See [`QueryError`].
+    pub fn parse_released(text: &str, now_ms: u64, zone: &TimeZone) -> Result<Self, QueryError> {
+        Self::parse_with(RELEASED_KEYS, text, now_ms, zone)
+    }
+
+    fn parse_with(
+        keys: &[&'static str],
+        text: &str,
+        now_ms: u64,
+        zone: &TimeZone,
+    ) -> Result<Self, QueryError> {
         let mut query = Self::default();
-        for (is_quoted, part) in parts(text) {
-            let condition = if is_quoted { None } else { part.split_once([':', '：']) };
-            let valid = condition.and_then(|(key, value)| {
-                let key = KEYS.into_iter().find(|valid| valid.eq_ignore_ascii_case(key))?;
-                Some((key, value))
-            });
-            match valid {
-                Some((key, value)) => query.set(key, value, now_ms, zone)?,
-                None => query.words.push(part.to_owned()),
+        for (key, value) in parts(keys, text) {
+            match key {
+                Some(key) => query.set(key, value, now_ms, zone)?,
+                None => query.words.push(value.to_owned()),
             }
         }
         query.check()
+    }
+
+    /// Treats every word as if it had been typed with `word:`.
+    #[must_use]
+    pub fn with_whole_words(mut self) -> Self {
+        self.whole_words.append(&mut self.words);
+        self
+    }
+
+    /// The conditions on the text.
+    pub fn pattern(&self) -> Pattern {
+        Pattern::with_whole_words(&self.words, &self.whole_words).unwrap_or_default()
     }
 
     fn set(
@@ -85,8 +122,17 @@ impl SearchQuery {
     ) -> Result<(), QueryError> {
         let name = value.trim_start_matches('@');
         let is_first = match key {
-            "from" if name.is_empty() => return Err(QueryError::Author),
-            "in" if name.is_empty() => return Err(QueryError::Place),
+            "from" | "-from" if name.is_empty() => return Err(QueryError::Author),
+            "in" | "-in" if name.is_empty() => return Err(QueryError::Place),
+            "word" if value.trim().is_empty() => return Err(QueryError::Word),
+            "word" | "-from" | "-in" => {
+                match key {
+                    "word" => self.whole_words.push(value.to_owned()),
+                    "-from" => self.excluded_authors.push(name.to_owned()),
+                    _ => self.excluded_places.push(name.to_owned()),
+                }
+                true
+            }
             "from" => std::mem::replace(&mut self.author, name.to_owned()).is_empty(),
             "in" => std::mem::replace(&mut self.place, name.to_owned()).is_empty(),
             _ => {
@@ -105,33 +151,42 @@ impl SearchQuery {
         if self.before_ms > 0 && self.after_ms >= self.before_ms {
             return Err(QueryError::Order);
         }
-        let bytes: usize = self.words.iter().map(String::len).sum();
-        if self.words.len() > limits::SEARCH_WORDS || bytes > limits::SEARCH_BYTES {
+        let words = || self.words.iter().chain(&self.whole_words);
+        let bytes: usize = words().map(String::len).sum();
+        let longest =
+            words().count().max(self.excluded_authors.len()).max(self.excluded_places.len());
+        if longest > limits::SEARCH_WORDS || bytes > limits::SEARCH_BYTES {
             return Err(QueryError::Long);
         }
         let is_nothing = |word: &&String| Pattern::new(std::slice::from_ref(*word)).is_none();
-        match self.words.iter().find(is_nothing) {
-            Some(word) => Err(QueryError::Nothing(word.clone())),
+        let nothing = words().find(is_nothing).cloned();
+        match nothing {
+            Some(word) => Err(QueryError::Nothing(word)),
             None => Ok(self),
         }
     }
 }
 
-/// The parts of a query, and whether each was quoted. The last quote may be missing.
-fn parts(text: &str) -> Vec<(bool, &str)> {
+/// The parts of a query: words, and the values of conditions with their keys. Words and the value
+/// of `word:` may be quoted. The last quote may be missing.
+fn parts<'a>(keys: &[&'static str], text: &'a str) -> Vec<(Option<&'static str>, &'a str)> {
     let is_quote = |c: char| matches!(c, '"' | '“' | '”' | '„' | '＂');
     let mut parts = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {
-        let quoted = rest.strip_prefix(is_quote);
-        let body = quoted.unwrap_or(rest);
+        let condition = rest.split_once([':', '：']).and_then(|(key, value)| {
+            Some((*keys.iter().find(|valid| valid.eq_ignore_ascii_case(key))?, value))
+        });
+        let (key, value) = condition.map_or((None, rest), |(key, value)| (Some(key), value));
+        let quoted = value.strip_prefix(is_quote).filter(|_| matches!(key, None | Some("word")));
+        let body = quoted.unwrap_or(value);
         let end = match quoted {
             Some(_) => body.find(is_quote),
             None => body.find(char::is_whitespace),
         };
         let (part, after) = body.split_at(end.unwrap_or(body.len()));
-        if !part.trim().is_empty() {
-            parts.push((quoted.is_some(), part));
+        if key.is_some() || !part.trim().is_empty() {
+            parts.push((key, part));
         }
         rest = after.strip_prefix(is_quote).unwrap_or(after).trim_start();
     }
@@ -243,6 +298,16 @@ mod tests {
         }
         let typed = parse("FROM：@Bob@east in:#ops").unwrap();
         assert_eq!((typed.author.as_str(), typed.place.as_str()), ("Bob@east", "#ops"));
+    }
+
+    #[test]
+    fn the_library_reads_newer_conditions_as_words() {
+        let query = SearchQuery::parse_released("word:\"a b\" -from:bob in:#ops", NOW_MS, &east());
+        let words = ["word:\"a", "b\"", "-from:bob"].map(str::to_owned).to_vec();
+        assert_eq!(
+            query,
+            Ok(SearchQuery { words, place: "#ops".to_owned(), ..Default::default() })
+        );
     }
 
     fn word(rng: &mut StdRng) -> String {

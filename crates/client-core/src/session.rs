@@ -118,6 +118,8 @@ pub struct Session {
     reads_invitations: bool,
     /// See [`crate::StartOptions::newest_first`].
     is_newest_first: bool,
+    /// See [`crate::StartOptions::read_public_rooms`].
+    reads_public_rooms: bool,
     /// The next hello asks for a read-only session.
     pub(super) asks_read_only: bool,
     /// The latest hello got a read-only session.
@@ -166,6 +168,7 @@ impl Session {
             has_resumed_early: false,
             reads_invitations: false,
             is_newest_first: false,
+            reads_public_rooms: false,
             asks_read_only: false,
             is_read_only: false,
             marks: Marks::default(),
@@ -208,6 +211,12 @@ impl Session {
     /// See [`crate::StartOptions::newest_first`].
     pub(super) const fn newest_first(mut self, is_on: bool) -> Self {
         self.is_newest_first = is_on;
+        self
+    }
+
+    /// See [`crate::StartOptions::read_public_rooms`].
+    pub(super) const fn reading_public_rooms(mut self, reads: bool) -> Self {
+        self.reads_public_rooms = reads;
         self
     }
 

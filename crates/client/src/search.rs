@@ -36,7 +36,7 @@ impl SearchQuery {
     /// # Errors
     /// See [`QueryError`], whose texts are for people.
     pub fn parse(text: &str, now_ms: u64, zone: &TimeZone) -> Result<Self, QueryError> {
-        inner::SearchQuery::parse(text, now_ms, zone).convert()
+        inner::SearchQuery::parse_released(text, now_ms, zone).convert()
     }
 }
 
@@ -87,8 +87,15 @@ pub enum SearchPart {
 }
 
 convert!(enum SearchPart = inner::SearchPart {
-    Found { runs, back_to_ms, searched },
     End { searched, more },
+} from {
+    Self::Found { runs, back_to_ms, searched, .. } => {
+        SearchPart::Found { runs: runs.convert(), back_to_ms, searched }
+    },
+} into {
+    Self::Found { runs, back_to_ms, searched } => {
+        Inner::Found { runs: runs.convert(), back_to_ms, searched, rooms: Vec::new() }
+    },
 });
 
 /// Why a search failed.

@@ -29,7 +29,12 @@ fn released_requests_keep_their_bytes() {
     let variants = RefCell::new(HashSet::new());
     seeds(10, |rng| {
         for _ in 0..1000 {
-            let request = random::request(rng);
+            let mut request = random::request(rng);
+            // No release had the other fields.
+            if let Request::Search(search) = &mut request {
+                let released: crate::frames::Search = search.clone().convert();
+                *search = released.convert();
+            }
             let with_changes = match &request {
                 Request::Fetch(fetch) => fetch.with_changes,
                 Request::FetchMessage { with_changes, .. } => *with_changes,
@@ -56,6 +61,7 @@ fn released_replies_survive_a_round_trip() {
             let mut reply = random::reply(rng);
             // No release had these fields.
             match &mut reply {
+                Reply::Matches(matches) => matches.rooms.clear(),
                 Reply::Where(found) => found.far_apart = false,
                 Reply::MemberList { open_topic, voiced, members, .. } => {
                     members.iter_mut().for_each(|member| member.since = Default::default());

@@ -21,7 +21,8 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::PUSH)
     .union(ClientFeatures::MUST_PAGE)
     .union(ClientFeatures::INVITATIONS)
-    .union(ClientFeatures::NEWEST_FIRST);
+    .union(ClientFeatures::NEWEST_FIRST)
+    .union(ClientFeatures::PUBLIC_ROOMS);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
@@ -33,19 +34,22 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::FAVOURITES)
     .union(ServerFeatures::PUSH)
     .union(ServerFeatures::PAGING)
-    .union(ServerFeatures::THREADS);
+    .union(ServerFeatures::THREADS)
+    .union(ServerFeatures::FULL_SEARCH);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
 };
 const CODES: &[Refusal] = &[
     Refusal::NoSuchUser,
+    Refusal::NotMember,
     Refusal::UnknownDevice,
     Refusal::BadCredentials,
     Refusal::DeviceTaken,
     Refusal::Overloaded,
     Refusal::InvitationNeeded,
     Refusal::Unreachable,
+    Refusal::Banned,
     Refusal::NoSuchMessage,
     Refusal::NoEditsYet,
     Refusal::HistoryUnavailable,

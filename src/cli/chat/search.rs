@@ -10,15 +10,16 @@ use clap::Args;
 use jiff::tz::TimeZone;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
-use rustchat_chat::search::Pattern;
 use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery};
 use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
-use std::io::Write;
+use std::io::{self, IsTerminal, Write};
 
 /// Maximum number of results that a server returns.
 const MAX_LIMIT: i64 = limits::SEARCH_RESULTS as i64;
 const MORE: &str = "older messages may match, too: set --limit, or add before:TIME";
+const NOT_JOINED: &str =
+    "nothing found; add --public-rooms to also search the rooms that you have not joined";
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
@@ -26,10 +27,19 @@ const MORE: &str = "older messages may match, too: set --limit, or add before:TI
 pub struct SearchArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// Words or substrings to search for, and filters: from:bob in:#ops after:2h before:2026-12-01.
-    /// To search for a phrase, put double quotes inside the shell's quotes: '"no space left"'
+    /// Words or substrings to search for, and filters: word:db1 from:bob -from:monitor in:#ops
+    /// -in:#alerts after:2h before:2026-12-01. To search for a phrase, put double quotes inside the shell's quotes: '"no space left"'
     #[arg(required = true, value_name = "WORDS")]
     pub query: Vec<String>,
+    /// Match only whole words, so that db1 does not find db10
+    #[arg(long)]
+    pub whole_words: bool,
+    /// Leave out the messages of bots and webhooks
+    #[arg(long)]
+    pub hide_bots: bool,
+    /// Also search the public rooms that you have not joined, including archived ones
+    #[arg(long)]
+    pub public_rooms: bool,
     /// Print one JSON object per message
     #[arg(long)]
     pub json: bool,
@@ -42,7 +52,9 @@ pub struct SearchArgs {
 pub(crate) async fn run(args: &SearchArgs) -> Outcome {
     let query = SearchQuery::parse(&args.query.join(" "), now_ms(), &TimeZone::system());
     let query = query.map_err(Failure::usage)?;
-    let query = SearchQuery { limit: args.limit, ..query };
+    let query = if args.whole_words { query.with_whole_words() } else { query };
+    let SearchArgs { limit, hide_bots, public_rooms, .. } = *args;
+    let query = SearchQuery { limit, hide_bots, public_rooms, ..query };
     with_client(async |started| search(&args.connect, query, args.json, started).await).await
 }
 
@@ -58,6 +70,7 @@ async fn search(
     }
     // The names of users and rooms have arrived with the login.
     while session.try_next()?.is_some() {}
+    let has_skipped_rooms = !query.public_rooms && query.place.is_empty();
     let mut search = session.client.search(query).await?;
     let mut found = false;
     loop {
@@ -69,7 +82,8 @@ async fn search(
             }
         };
         match part.unwrap_or(Err(ClientError::Closed.into()))? {
-            SearchPart::Found { runs, .. } => {
+            SearchPart::Found { runs, rooms, .. } => {
+                session.add_rooms(rooms);
                 let mut out = output();
                 for run in &runs {
                     describe_and_print(&mut out, &mut session, run, json).await?;
@@ -84,14 +98,23 @@ async fn search(
                 warn(MORE);
                 return Ok(End::Done);
             }
-            SearchPart::End { .. } => return Ok(if found { End::Done } else { End::Degraded }),
+            SearchPart::End { .. } if found => return Ok(End::Done),
+            SearchPart::End { .. } => {
+                if has_skipped_rooms && io::stderr().is_terminal() {
+                    warn(NOT_JOINED);
+                }
+                return Ok(End::Degraded);
+            }
         }
     }
 }
 
 fn search_saved(session: &ScriptClient, saved: &[Run], query: &SearchQuery, json: bool) -> Outcome {
     warn(&format!("offline: searching only the {} messages on this machine", saved.len()));
-    let pattern = Pattern::new(&query.words).unwrap_or_default();
+    if query.hide_bots {
+        warn("offline: the messages of bots cannot be hidden; use -from:NAME");
+    }
+    let pattern = query.pattern();
     let mut scratch = String::new();
     let mut found = saved.iter().filter(|run| {
         let conversation = session.addressee(run.conversation, session.me);

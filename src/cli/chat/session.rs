@@ -16,7 +16,7 @@ use rustchat_client_core::export::message_object::{FileObject, naming_files};
 use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, StartOptions,
 };
-use rustchat_wire::message::ConversationInfo;
+use rustchat_wire::message::{ConversationInfo, FoundRoom};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::pin::pin;
@@ -57,6 +57,7 @@ pub(super) struct ScriptClient {
     deferred: VecDeque<ClientEvent>,
     deferred_bytes: usize,
     conversations: BTreeMap<ConversationId, ConversationInfo>,
+    unjoined: BTreeMap<ConversationId, String>,
     is_outage_reported: bool,
     /// The server's warnings that were printed. Each is printed once.
     warned: BTreeSet<String>,
@@ -90,7 +91,8 @@ impl ScriptClient {
         connect: &ConnectArgs,
         started: &mut Option<Client>,
     ) -> Result<Self, Failure> {
-        Self::start_or(offline, connect, &StartOptions::new().read_in_outage(true), started).await
+        let options = StartOptions::new().read_in_outage(true).read_public_rooms(true);
+        Self::start_or(offline, connect, &options, started).await
     }
 
     async fn start_or(
@@ -147,6 +149,7 @@ impl ScriptClient {
             deferred: VecDeque::new(),
             deferred_bytes: 0,
             conversations: BTreeMap::new(),
+            unjoined: BTreeMap::new(),
             is_outage_reported: false,
             warned: BTreeSet::new(),
         };
@@ -354,6 +357,11 @@ impl ScriptClient {
         }
     }
 
+    /// Remembers the names of rooms that the user has not joined.
+    pub(super) fn add_rooms(&mut self, rooms: Vec<FoundRoom>) {
+        self.unjoined.extend(rooms.into_iter().map(|room| (room.id, format!("#{}", room.name))));
+    }
+
     /// The name of a run's sender; empty if an administrator changed the room.
     pub(super) fn sender(&self, run: &Run) -> String {
         let info = self.conversations.get(&run.conversation);
@@ -369,17 +377,17 @@ impl ScriptClient {
 
     /// The recipient of messages from `sender`: the other user, or the room.
     pub(super) fn addressee(&self, id: ConversationId, sender: UserId) -> String {
-        let Some(info) = self.conversations.get(&id) else { return id.to_string() };
-        if let Some(room) = room_name(info) {
+        if let Some(room) = self.room(id) {
             return room;
         }
+        let Some(info) = self.conversations.get(&id) else { return id.to_string() };
         let other = info.members.iter().find(|m| m.user != sender).or(info.members.first());
         other.map_or_else(|| id.to_string(), |m| m.name.clone())
     }
 
     /// The name of a room, as `#ops`; `None` for a direct conversation.
     pub(super) fn room(&self, id: ConversationId) -> Option<String> {
-        self.conversations.get(&id).and_then(room_name)
+        self.conversations.get(&id).and_then(room_name).or_else(|| self.unjoined.get(&id).cloned())
     }
 
     /// Whether this is the room of this name, or the direct conversation with the user.

@@ -186,7 +186,7 @@ fn answers(message: &Request, behaviour: Behaviour, own: SocketAddr) -> Vec<Repl
         Request::Search(search) => {
             let request = search.request;
             let searched = 1;
-            let found = Matches { request, runs: messages(), back_to_ms: 0, searched };
+            let found = Matches { request, runs: messages(), searched, ..Matches::default() };
             let end = Reply::Searched { request, searched, more: false };
             vec![Reply::Matches(found), end]
         }

@@ -109,6 +109,26 @@ impl Listed<'_> {
     }
 }
 
+/// A user who requests messages, and whether their client reads public rooms without joining them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReadAccess {
+    pub user: UserId,
+    pub public_rooms: bool,
+}
+
+impl ReadAccess {
+    /// Access to the user's own conversations only.
+    pub const fn joined(user: UserId) -> Self {
+        Self { user, public_rooms: false }
+    }
+
+    /// The part of a conversation that the request may return.
+    pub fn visibility(self, state: &State, id: ConversationId) -> Result<Visibility, Refusal> {
+        let Self { user, public_rooms } = self;
+        if public_rooms { state.readable(user, id) } else { state.visibility(user, id) }
+    }
+}
+
 impl State {
     /// The part of a conversation that a user may see.
     pub fn visibility(&self, user: UserId, id: ConversationId) -> Result<Visibility, Refusal> {

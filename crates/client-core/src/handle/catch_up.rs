@@ -7,6 +7,7 @@ use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Pin;
 use std::cmp::Reverse;
 
 /// Mentions of each room that are fetched at a time.
@@ -44,7 +45,19 @@ impl Client {
     /// No answer in time, or the client has ended.
     pub async fn pins(&self, room: ConversationId) -> Result<Vec<Run>, ClientError> {
         let details = self.shared.details.lock().as_ref().and_then(|all| all.get(&room).cloned());
-        let pins = details.unwrap_or_default().pins.into_iter().rev();
+        self.pinned_texts(room, details.unwrap_or_default().pins).await
+    }
+
+    /// Like [`Client::pins`], for the pins from [`Client::preview_room`].
+    ///
+    /// # Errors
+    /// No answer in time, or the client has ended.
+    pub async fn pinned_texts(
+        &self,
+        room: ConversationId,
+        pins: Vec<Pin>,
+    ) -> Result<Vec<Run>, ClientError> {
+        let pins = pins.into_iter().rev();
         let texts =
             pins.map(async |pin| last_text(self.message_with_changes(room, pin.message).await));
         Ok(try_join_all(texts).await?.into_iter().flatten().collect())
@@ -71,7 +84,10 @@ impl Client {
 fn last_text(answer: Result<Vec<Run>, ClientError>) -> Result<Option<Run>, ClientError> {
     let runs = match answer {
         Err(ClientError::Refused(
-            Refusal::NoSuchMessage | Refusal::NotMember | Refusal::NoSuchConversation,
+            Refusal::NoSuchMessage
+            | Refusal::NotMember
+            | Refusal::Banned
+            | Refusal::NoSuchConversation,
         )) => return Ok(None),
         answer => answer?,
     };

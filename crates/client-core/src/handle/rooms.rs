@@ -8,7 +8,7 @@ use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
-use rustchat_wire::message::{ConversationInfo, Member};
+use rustchat_wire::message::{ConversationInfo, Member, RoomPreview};
 
 impl QuestionSender {
     /// Finds the recipient of a message by name: `bob`, `bob@east` or `#room`. Joins the room if
@@ -94,6 +94,19 @@ impl Client {
             all.append(&mut page);
         }
         Ok(all)
+    }
+
+    /// Describes a room, so that it can be read without joining it. Needs
+    /// [`StartOptions::read_public_rooms`](crate::StartOptions::read_public_rooms).
+    ///
+    /// # Errors
+    /// The user may not read the room, the server is older than version 0.5.0, no answer in time, or
+    /// the client has ended.
+    pub async fn preview_room(&self, room: ConversationId) -> Result<RoomPreview, ClientError> {
+        match self.questions.ask(Question::PreviewRoom(room)).await? {
+            Answer::RoomPreview(preview) => Ok(*preview),
+            _ => Err(ClientError::Refused(Refusal::Protocol)),
+        }
     }
 
     /// Lists the members of a room, and who is invited.

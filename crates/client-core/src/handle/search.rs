@@ -19,6 +19,12 @@ pub enum SearchError {
     /// The server has no search.
     #[error("the server is older than this program and cannot search: upgrade the servers")]
     Older,
+    /// The server would ignore some of the conditions.
+    #[error(
+        "the server is too old to search for whole words, to exclude, or to search rooms that you \
+         have not joined: search without these, or upgrade the servers"
+    )]
+    Unsupported,
     #[error(transparent)]
     Client(#[from] ClientError),
 }
@@ -42,6 +48,9 @@ impl Search {
             Ok(Some(Ok(Answer::Search(part)))) => Ok(part),
             Ok(Some(Ok(_))) => Err(ClientError::Refused(Refusal::Protocol).into()),
             Ok(Some(Err(ClientError::Refused(Refusal::Version)))) => Err(SearchError::Older),
+            Ok(Some(Err(ClientError::Refused(Refusal::OldServers)))) => {
+                Err(SearchError::Unsupported)
+            }
             Ok(Some(Err(error))) => Err(error.into()),
             Ok(None) => Err(self.shared.why_ended().into()),
             Err(_) => Err(ClientError::Timeout.into()),

@@ -12,12 +12,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 impl SearchQuery {
-    /// Whether a message meets the conditions other than the words. `place` is `#room`, or the name
+    /// Whether a message meets the conditions other than the words and `hide_bots`. `place` is `#room`, or the name
     /// of the other user.
     pub fn selects(&self, author: &str, place: &str, at_ms: u64) -> bool {
         let is = |wanted: &str, name| wanted.is_empty() || wanted.eq_ignore_ascii_case(name);
         let is_in_time = at_ms >= self.after_ms && (self.before_ms == 0 || at_ms < self.before_ms);
-        is_in_time && is(&self.author, author) && is(&self.place, place)
+        let has = |names: &[String], name| names.iter().any(|it| it.eq_ignore_ascii_case(name));
+        let is_excluded = has(&self.excluded_authors, author) || has(&self.excluded_places, place);
+        is_in_time && !is_excluded && is(&self.author, author) && is(&self.place, place)
     }
 }
 

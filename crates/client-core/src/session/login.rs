@@ -48,6 +48,7 @@ impl Session {
             | self.presence.features();
         features.set(ClientFeatures::INVITATIONS, self.reads_invitations);
         features.set(ClientFeatures::NEWEST_FIRST, self.is_newest_first);
+        features.set(ClientFeatures::PUBLIC_ROOMS, self.reads_public_rooms);
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {
             min: wire::VERSION,

@@ -66,7 +66,7 @@ fn each_result_comes_once_over_connections_that_break() {
             let upto = all.len().min(sent + rng.random_range(0..5));
             let runs = all[sent..upto].to_vec();
             let searched = upto as u64;
-            let part = Matches { request, runs, back_to_ms: 0, searched };
+            let part = Matches { request, runs, searched, ..Matches::default() };
             match requests.answer(now, Reply::Matches(part)) {
                 Some(Routed::Program(
                     HANDLE,

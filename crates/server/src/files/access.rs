@@ -7,9 +7,9 @@ use super::{linked, sha256_of};
 use crate::federation::handle::Federation;
 use crate::handle::ServerHandle;
 use crate::history::Locator;
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::links::LinkNumber;
-use rustchat_chat::messages::visibility::Subject;
+use rustchat_chat::messages::visibility::{ReadAccess, Subject};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
@@ -19,15 +19,15 @@ use rustchat_wire::link::LinkAsk;
 /// not exist.
 pub(crate) async fn for_user(
     federation: &Federation,
-    user: UserId,
+    access: ReadAccess,
     range: FileRange,
 ) -> Result<FilePart, FileError> {
     let Federation { server, history, .. } = federation;
     let message = range.message;
-    let mut found = position(federation, user, message).await?;
+    let mut found = position(federation, access, message).await?;
     if found.is_none() && server.node_status().leader.is_some() {
         catch_up(server).await?;
-        found = position(federation, user, message).await?;
+        found = position(federation, access, message).await?;
     }
     let (conversation, _) = found.ok_or(Refusal::NoSuchMessage)?;
     let at_owner = server.state.read(|r| {
@@ -67,7 +67,7 @@ async fn from_home(federation: &Federation, range: FileRange) -> Result<FilePart
 /// The conversation and seq of a message that the user may read.
 async fn position(
     federation: &Federation,
-    user: UserId,
+    access: ReadAccess,
     message: MessageId,
 ) -> Result<Option<(ConversationId, Seq)>, FileError> {
     let Federation { server, history, .. } = federation;
@@ -77,12 +77,12 @@ async fn position(
         let located = located.filter(|located| !located.body.is_deleted());
         found = located.map(|located| (located.conversation, located.seq));
     }
-    Ok(found.filter(|&(id, seq)| server.state.read(|r| may_read(&r.state, user, id, seq))))
+    Ok(found.filter(|&(id, seq)| server.state.read(|r| may_read(&r.state, access, id, seq))))
 }
 
 /// Retention removes a file a while after its message, so the cut is checked, too.
-fn may_read(state: &State, user: UserId, id: ConversationId, seq: Seq) -> bool {
-    let Ok(visibility) = state.visibility(user, id) else { return false };
+fn may_read(state: &State, access: ReadAccess, id: ConversationId, seq: Seq) -> bool {
+    let Ok(visibility) = access.visibility(state, id) else { return false };
     seq > state.removed_upto(id) && visibility.reaches(Subject::At(seq))
 }
 

@@ -10,11 +10,14 @@ use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::state::State;
 use rustchat_os::background;
 use rustchat_store::{Matches, StoreError};
 use rustchat_wire::history_filter::HistoryFilter;
+use rustchat_wire::message::FoundRoom;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -187,6 +190,11 @@ impl Finder {
             None => self.last_old_enough(reader, id, at_ms, cursor, first).await?,
         };
         cursor.last_in_time = Some(last_in_time);
+        // Without words, an edit cannot change whether a message matches.
+        if self.filter.pattern().is_empty() && cursor.to > last_in_time {
+            let found = Matches { runs: Vec::new(), from: first.max(last_in_time.next()), at_ms };
+            return Ok(Some(SearchedPart { id, cursor, first, found }));
+        }
         let is_late = cursor.to > last_in_time;
         let lowest = if is_late { first.max(last_in_time.next()) } else { first };
         let most = if background::is_scarce() { limits::SEARCH_SHORT_STEP } else { u64::MAX };
@@ -245,6 +253,27 @@ impl Finder {
             self.found.truncate(self.left);
             self.is_cut = true;
         }
+    }
+
+    /// The rooms of these results that the client does not know, because the user is not in them.
+    pub(crate) fn unjoined_rooms(&self, runs: &[Run]) -> Vec<FoundRoom> {
+        if !self.order.public_rooms {
+            return Vec::new();
+        }
+        let ids: BTreeSet<_> = runs.iter().map(|run| run.conversation).collect();
+        self.state.read(|r| {
+            let rooms = ids.iter().filter_map(|id| r.state.room(*id));
+            let unjoined = rooms.filter(|room| !room.role(self.order.user).is_present());
+            let found = unjoined.filter_map(|room| {
+                let name = room.row.name.as_ref()?.as_str().to_owned();
+                Some(FoundRoom {
+                    id: room.row.id,
+                    name,
+                    is_archived: room.row.is(Switch::Archived),
+                })
+            });
+            found.collect()
+        })
     }
 
     /// Takes the results that nothing newer can precede, the newest first.
@@ -320,10 +349,7 @@ fn cursor(
 
 /// Seq of the first message that the user may read, and that retention has not removed.
 fn readable_from(state: &State, order: &SearchOrder, id: ConversationId) -> Result<Seq, Refusal> {
-    let visibility = if order.public_rooms {
-        state.readable(order.user, id)?
-    } else {
-        state.visibility(order.user, id)?
-    };
+    let access = ReadAccess { user: order.user, public_rooms: order.public_rooms };
+    let visibility = access.visibility(state, id)?;
     Ok(visibility.first_seq().max(state.removed_upto(id) + 1))
 }

@@ -98,7 +98,7 @@ async fn wait_for(
             () = out.closed() => return None,
             turn = &mut turn => return turn,
             () = sleep(WAITING_PROGRESS) => {
-                let progress = Matches { request, runs: Vec::new(), back_to_ms: 0, searched: 0 };
+                let progress = Matches { request, ..Matches::default() };
                 drop(out.try_send(client::encode_reply(&Reply::Matches(progress))));
             }
         }
@@ -179,6 +179,7 @@ impl Search {
             let rest = runs.split_off(fitting);
             let matches = Reply::Matches(Matches {
                 request: self.request,
+                rooms: self.finder.unjoined_rooms(&runs),
                 runs,
                 back_to_ms: self.finder.back_to_ms(),
                 searched: self.finder.searched(),

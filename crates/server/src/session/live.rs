@@ -14,6 +14,7 @@ use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, ONLY_GROUP, Position, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{EVERYBODY, FullName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::clock::now_ms;
@@ -140,18 +141,19 @@ impl Session {
     }
 
     pub(super) fn on_live_message(&mut self, account: Account, message: Request, now: Instant) {
+        let access = self.read_access(account.user);
         match message {
             Request::Send { runs, confirmed } => self.on_send(account.user, runs, confirmed, now),
             Request::Mark(marks) => self.on_mark(account.user, &marks),
-            Request::Fetch(fetch) => self.on_fetch(account.user, fetch),
+            Request::Fetch(fetch) => self.on_fetch(access, fetch),
             Request::FetchMessage { request, conversation, message, with_changes } => {
-                self.on_fetch_message(account.user, request, conversation, message, with_changes);
+                self.on_fetch_message(access, request, conversation, message, with_changes);
             }
             Request::FetchThread(fetch) => {
-                self.on_thread_request(fetch.request, Query::Thread(account.user, fetch));
+                self.on_thread_request(fetch.request, Query::Thread(access, fetch));
             }
             Request::CountReplies(count) => {
-                self.on_thread_request(count.request, Query::ReplyCounts(account.user, count));
+                self.on_thread_request(count.request, Query::ReplyCounts(access, count));
             }
             Request::Lookup { request, name } => self.on_lookup(account.user, request, &name),
             Request::NewToken { request, token } => {
@@ -172,6 +174,9 @@ impl Session {
             }
             Request::Members { request, room, after } => {
                 self.on_members(account.user, request, room, after);
+            }
+            Request::PreviewRoom { request, room } => {
+                self.on_preview_room(account.user, request, room);
             }
             Request::Search(search) => self.on_search(account.user, search),
             Request::StopSearch { request } => self.out.push(Output::StopSearch(request)),
@@ -195,7 +200,7 @@ impl Session {
             Request::Upload(part) => self.on_upload(account, part),
             Request::CancelUpload(upload) => self.on_cancel_upload(account, upload),
             Request::File { request, range } => {
-                self.request(request, Query::File { request, user: account.user, range });
+                self.request(request, Query::File { request, access, range });
             }
             Request::WatchPeople { since_ms } => self.on_watch_people(since_ms),
             Request::Hello(_)
@@ -259,23 +264,23 @@ impl Session {
         }
     }
 
-    fn on_fetch(&mut self, user: UserId, fetch: Fetch) {
+    fn on_fetch(&mut self, access: ReadAccess, fetch: Fetch) {
         if !is_request_number(fetch.request) {
             return self.reject("request numbers start at 1");
         }
         let id = fetch.conversation;
-        match self.context.state.read(|r| r.state.visibility(user, id)) {
+        match self.context.state.read(|r| access.visibility(&r.state, id)) {
             Err(refusal) => self.refuse(fetch.request, refusal, ""),
             Ok(visibility) => {
                 let fetch = Fetch { from: fetch.from.max(visibility.first_seq()), ..fetch };
-                self.request(fetch.request, Query::History(user, fetch));
+                self.request(fetch.request, Query::History(access, fetch));
             }
         }
     }
 
     fn on_fetch_message(
         &mut self,
-        user: UserId,
+        access: ReadAccess,
         request: u32,
         conversation: ConversationId,
         message: MessageId,
@@ -284,12 +289,12 @@ impl Session {
         if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
-        match self.context.state.read(|r| r.state.visibility(user, conversation)) {
+        match self.context.state.read(|r| access.visibility(&r.state, conversation)) {
             Err(refusal) => self.refuse(request, refusal, ""),
             Ok(visibility) => {
                 let first = visibility.first_seq();
                 let query =
-                    Query::Message { request, conversation, message, user, first, with_changes };
+                    Query::Message { request, conversation, message, access, first, with_changes };
                 self.request(request, query);
             }
         }

@@ -171,6 +171,7 @@ impl Session {
         let mut features = self.context.features
             | ServerFeatures::ROOMS
             | ServerFeatures::SEARCH
+            | ServerFeatures::FULL_SEARCH
             | ServerFeatures::PRESENCE
             | ServerFeatures::TOKENS
             | ServerFeatures::EARLY_RESUME

@@ -24,6 +24,7 @@ mod phase;
 mod pieces;
 mod presence;
 mod presence_feed;
+mod preview;
 mod push;
 pub(super) mod queries;
 mod read_only;

@@ -9,6 +9,7 @@ use crate::search::SearchOrder;
 use bytes::Bytes;
 use rustchat_chat::command::{Advance, Command, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_wire::files::{FileRange, UploadPart};
 use rustchat_wire::message::{Challenge, ChangePassword, Fetch, OutcomeRun, Reply, ServerAddress};
@@ -118,17 +119,16 @@ pub(crate) enum Query {
     /// Find this user's changes that would have no effect, and the threads of their replies.
     Futile(UserId, Vec<Change>),
     /// A page of history for this user. Answered with [`QueryResult::Request`].
-    History(UserId, Fetch),
+    History(ReadAccess, Fetch),
     /// A page of a thread for this user. Answered with [`QueryResult::Request`], like the next one.
-    Thread(UserId, FetchThread),
-    ReplyCounts(UserId, CountReplies),
+    Thread(ReadAccess, FetchThread),
+    ReplyCounts(ReadAccess, CountReplies),
     /// One message of a conversation. Answered with [`QueryResult::Request`].
     Message {
         request: u32,
         conversation: ConversationId,
         message: MessageId,
-        /// The user who asks.
-        user: UserId,
+        access: ReadAccess,
         /// Seq of the first message that the user may read.
         first: Seq,
         with_changes: bool,
@@ -142,7 +142,7 @@ pub(crate) enum Query {
     /// A part of a file. Answered with [`QueryResult::Request`].
     File {
         request: u32,
-        user: UserId,
+        access: ReadAccess,
         range: FileRange,
     },
     /// A certificate for a device. Answered with [`QueryResult::Request`].

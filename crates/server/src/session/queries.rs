@@ -23,6 +23,7 @@ use rustchat_chat::files::Upload;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
@@ -98,20 +99,20 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
             // Boxed, because it would enlarge every query of every session.
             QueryResult::Futile(Box::pin(surely_futile(&queries, user, &changes)).await)
         }
-        Query::History(user, fetch) => {
-            requested(fetch.request, fetched(&queries, user, fetch).await)
+        Query::History(access, fetch) => {
+            requested(fetch.request, fetched(&queries, access, fetch).await)
         }
         // Both boxed, because they would enlarge every query of every session.
-        Query::Thread(user, fetch) => {
-            let page = threads::thread(&queries.history, &queries.server.state, user, fetch);
+        Query::Thread(access, fetch) => {
+            let page = threads::thread(&queries.history, &queries.server.state, access, fetch);
             requested(fetch.request, Box::pin(page).await.map(|reply| encode_reply(&reply)))
         }
-        Query::ReplyCounts(user, count) => {
+        Query::ReplyCounts(access, count) => {
             let counts =
-                threads::reply_counts(&queries.history, &queries.server.state, user, count);
+                threads::reply_counts(&queries.history, &queries.server.state, access, count);
             requested(count.request, Box::pin(counts).await.map(|reply| encode_reply(&reply)))
         }
-        Query::Message { request, conversation, message, user, first, with_changes } => {
+        Query::Message { request, conversation, message, access, first, with_changes } => {
             let answer = match queries.history.seq_of(conversation, first, message).await {
                 Ok(Some(seq)) => {
                     let fetch = Fetch {
@@ -122,7 +123,7 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
                         current: false,
                         with_changes,
                     };
-                    fetched(&queries, user, fetch).await
+                    fetched(&queries, access, fetch).await
                 }
                 other => other.map(|_| refusal(request, Refusal::NoSuchMessage, "")),
             };
@@ -130,8 +131,8 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
         }
         // Both boxed, because they would enlarge every query of every session.
         Query::Upload { user, by, part } => Box::pin(upload(&queries, user, by, *part)).await,
-        Query::File { request, user, range } => {
-            let answer = match Box::pin(files::for_user(&queries.federation, user, range)).await {
+        Query::File { request, access, range } => {
+            let answer = match Box::pin(files::for_user(&queries.federation, access, range)).await {
                 Ok(part) => Ok(encode_reply(&Reply::File { request, part })),
                 Err(FileError::Refused(why, text)) => Ok(refusal(request, why, &text)),
                 Err(FileError::History(error)) => Err(error),
@@ -339,33 +340,37 @@ fn refusal(request: u32, refusal: Refusal, text: &str) -> Bytes {
     encode_reply(&Reply::RequestRefused { request, refusal, text: text.to_owned() })
 }
 
-async fn fetched(queries: &Queries, user: UserId, fetch: Fetch) -> Result<Bytes, HistoryError> {
+async fn fetched(
+    queries: &Queries,
+    access: ReadAccess,
+    fetch: Fetch,
+) -> Result<Bytes, HistoryError> {
     if fetch.current && barrier(&queries.server).await.is_err() {
         return Ok(refusal(fetch.request, Refusal::NoMajority, "no majority answered in time"));
     }
     if !fetch.with_changes {
-        return history(&queries.history, &queries.server.state, user, fetch).await;
+        return history(&queries.history, &queries.server.state, access, fetch).await;
     }
     // Boxed, because it would enlarge every query of every session.
-    Box::pin(history_with_changes(&queries.history, &queries.server.state, user, fetch)).await
+    Box::pin(history_with_changes(&queries.history, &queries.server.state, access, fetch)).await
 }
 
 /// Like [`history`], with the later changes of the page's messages.
 pub(crate) async fn history_with_changes(
     history: &History,
     state: &StateReader,
-    user: UserId,
+    access: ReadAccess,
     fetch: Fetch,
 ) -> Result<Bytes, HistoryError> {
     // Read first, so that the page has every deletion that precedes one of the changes.
     let last = state.read(|r| r.state.last_seq(fetch.conversation).unwrap_or_default());
-    let answer = self::history(history, state, user, fetch).await?;
+    let answer = self::history(history, state, access, fetch).await?;
     let Reply::History { request, conversation, from, to, mut runs } =
         client::decode_reply(answer.clone())?
     else {
         return Ok(answer);
     };
-    match state.read(|r| r.state.visibility(user, conversation)) {
+    match state.read(|r| access.visibility(&r.state, conversation)) {
         Err(why) => Ok(refusal(request, why, "")),
         Ok(_) if to >= last => Ok(answer),
         Ok(visibility) => {
@@ -380,12 +385,12 @@ pub(crate) async fn history_with_changes(
 pub(crate) async fn history(
     history: &History,
     state: &StateReader,
-    user: UserId,
+    access: ReadAccess,
     fetch: Fetch,
 ) -> Result<Bytes, HistoryError> {
     let readable = state.read(|r| {
         let last = r.state.last_seq(fetch.conversation).unwrap_or_default();
-        r.state.visibility(user, fetch.conversation).map(|visibility| (visibility, last))
+        access.visibility(&r.state, fetch.conversation).map(|visibility| (visibility, last))
     });
     let (visibility, last) = match readable {
         Ok(readable) => readable,

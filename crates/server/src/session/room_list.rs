@@ -1,8 +1,8 @@
 //! Lists the rooms that a user may see.
 
 use super::describe::{Viewer, describe};
-use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rooms::{RoomState, Switch};
 use rustchat_chat::state::State;
@@ -13,25 +13,25 @@ use std::ops::Bound;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RoomListRequest {
     pub request: u32,
-    pub user: UserId,
+    pub access: ReadAccess,
     pub search: String,
     pub after: Option<RoomName>,
 }
 
 impl RoomListRequest {
     pub(super) fn answer(&self, state: &State) -> Reply {
+        let ReadAccess { user, public_rooms } = self.access;
         let from = self.after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
         let shown = |room: &&RoomState| {
-            let is_open = room.is_visible_to(self.user) && !room.row.is(Switch::Archived);
+            let is_open = room.is_visible_to(user) && !room.row.is(Switch::Archived);
+            let is_readable = || public_rooms && state.readable(user, room.row.id).is_ok();
             let name = room.row.name.as_ref().map_or("", RoomName::as_str);
-            let is_reader = room.member(self.user).is_some_and(|member| member.is_reader());
-            (is_open || is_reader) && name.contains(&self.search)
+            let is_reader = room.member(user).is_some_and(|member| member.is_reader());
+            name.contains(&self.search) && (is_open || is_reader || is_readable())
         };
         let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
         let mut rooms: Vec<_> = rooms
-            .map(|room| {
-                describe(state, room, Viewer { user: self.user, with_invitations: false }, false)
-            })
+            .map(|room| describe(state, room, Viewer { user, with_invitations: false }, false))
             .collect();
         let more = rooms.len() > limits::ROOM_PAGE;
         rooms.truncate(limits::ROOM_PAGE);

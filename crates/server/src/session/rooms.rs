@@ -50,7 +50,7 @@ impl Session {
         }
         let after = RoomName::fold(after).ok();
         let search = search.trim().trim_start_matches('#').to_ascii_lowercase();
-        let list = RoomListRequest { request, user, search, after };
+        let list = RoomListRequest { request, access: self.read_access(user), search, after };
         let answer = self.context.state.read(|r| list.answer(&r.state));
         // Clients find a room by its name this way, and another server may have just created it.
         let can_ask = self.cluster.leader.is_some() && self.requests < limits::REQUESTS;

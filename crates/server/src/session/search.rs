@@ -4,11 +4,14 @@ use super::{Output, Session};
 use crate::search::SearchOrder;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{FullName, RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::State;
 use rustchat_wire::message::{ClientFeatures, Search, is_request_number};
+use std::collections::BTreeSet;
+use std::ops::Bound;
 
 /// Why a search is refused.
 struct Refused {
@@ -23,16 +26,18 @@ impl Session {
         if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
-        let bytes: usize = search.words.iter().map(String::len).sum();
-        let fits = search.words.len() <= limits::SEARCH_WORDS && bytes <= limits::SEARCH_BYTES;
-        if !fits || Pattern::new(&search.words).is_none() {
+        let words = || search.words.iter().chain(&search.whole_words);
+        let bytes: usize = words().map(String::len).sum();
+        let fits = words().count() <= limits::SEARCH_WORDS && bytes <= limits::SEARCH_BYTES;
+        if !fits || Pattern::with_whole_words(&search.words, &search.whole_words).is_none() {
             return self.refuse(
                 request,
                 Refusal::SearchInvalid,
                 Refusal::SearchInvalid.to_string(),
             );
         }
-        match self.context.state.read(|r| order(&r.state, user, self.client_features, search)) {
+        let access = self.read_access(user);
+        match self.context.state.read(|r| order(&r.state, access, self.client_features, search)) {
             Ok(order) => self.out.push(Output::Search(order)),
             Err(Refused { refusal, text }) => self.refuse(request, refusal, text),
         }
@@ -41,28 +46,39 @@ impl Session {
 
 fn order(
     state: &State,
-    user: UserId,
+    access: ReadAccess,
     features: ClientFeatures,
     search: Search,
 ) -> Result<SearchOrder, Refused> {
     let author = Some(&search.author).filter(|name| !name.is_empty());
     let only = Some(&search.place).filter(|name| !name.is_empty());
     let or = |number: u64, none: u64| if number == 0 { none } else { number };
+    let mut excluded_authors = (search.excluded_authors.iter())
+        .map(|name| user_named(state, name))
+        .collect::<Result<BTreeSet<_>, _>>()?;
+    if search.hide_bots {
+        let bots = state.users_after(Bound::Unbounded).filter(|user| user.account.bot);
+        excluded_authors.extend(bots.map(|bot| bot.id));
+    }
+    let mut excluded_conversations = BTreeSet::new();
+    for name in &search.excluded_places {
+        excluded_conversations.extend(excluded_conversation(state, access.user, name)?);
+    }
     Ok(SearchOrder {
         request: search.request,
-        user,
+        user: access.user,
         rooms: features.contains(ClientFeatures::ROOMS),
         features,
         author: author.map(|name| user_named(state, name)).transpose()?,
-        conversation: only.map(|name| conversation(state, user, name)).transpose()?,
+        conversation: only.map(|name| conversation(state, access, name)).transpose()?,
         after_ms: search.after_ms,
         before_ms: or(search.before_ms, u64::MAX),
         limit: usize::try_from(or(search.limit.into(), u64::MAX)).unwrap_or(usize::MAX),
         words: search.words,
-        public_rooms: false,
-        whole_words: Vec::new(),
-        excluded_authors: Default::default(),
-        excluded_conversations: Default::default(),
+        public_rooms: access.public_rooms && (search.public_rooms || only.is_some()),
+        whole_words: search.whole_words,
+        excluded_authors,
+        excluded_conversations,
     })
 }
 
@@ -76,26 +92,42 @@ fn user_named(state: &State, name: &str) -> Result<UserId, Refused> {
     })
 }
 
-/// A room, or the direct conversation with a user.
-fn conversation(state: &State, user: UserId, name: &str) -> Result<ConversationId, Refused> {
-    let unknown = || Refused {
-        refusal: Refusal::NoSuchConversation,
-        text: format!("you have no conversation {name}"),
-    };
-    let id = if name.starts_with('#') {
-        let room = RoomName::fold(name);
-        let room = room.map_err(|error| Refused {
-            refusal: Refusal::RoomNameInvalid,
-            text: error.to_string(),
-        })?;
-        state.room_named(&room).map(|room| room.row.id)
-    } else {
-        state.direct(user, user_named(state, name)?)
-    };
-    let id = id.ok_or_else(unknown)?;
-    match state.visibility(user, id) {
+/// A room, or the direct conversation with a user, if there is one.
+fn named(state: &State, user: UserId, name: &str) -> Result<Option<ConversationId>, Refused> {
+    if !name.starts_with('#') {
+        return Ok(state.direct(user, user_named(state, name)?));
+    }
+    let room = RoomName::fold(name)
+        .map_err(|error| Refused { refusal: Refusal::RoomNameInvalid, text: error.to_string() })?;
+    let room = state.room_named(&room).ok_or_else(|| unknown(name))?;
+    Ok(Some(room.row.id))
+}
+
+fn unknown(name: &str) -> Refused {
+    let text = format!("you have no conversation {name}");
+    Refused { refusal: Refusal::NoSuchConversation, text }
+}
+
+/// The only conversation to search.
+fn conversation(state: &State, access: ReadAccess, name: &str) -> Result<ConversationId, Refused> {
+    let id = named(state, access.user, name)?.ok_or_else(|| unknown(name))?;
+    match access.visibility(state, id) {
         Ok(_) => Ok(id),
-        Err(Refusal::NoSuchConversation) => Err(unknown()),
+        Err(Refusal::NoSuchConversation) => Err(unknown(name)),
         Err(refusal) => Err(Refused { refusal, text: String::new() }),
+    }
+}
+
+/// A mistyped room is rejected. So is a private one, because success would reveal that it exists.
+fn excluded_conversation(
+    state: &State,
+    user: UserId,
+    name: &str,
+) -> Result<Option<ConversationId>, Refused> {
+    match named(state, user, name)? {
+        Some(id) if state.visibility(user, id) == Err(Refusal::NoSuchConversation) => {
+            Err(unknown(name))
+        }
+        id => Ok(id),
     }
 }

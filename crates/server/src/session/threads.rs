@@ -7,7 +7,7 @@ use crate::state_reader::StateReader;
 use futures::{StreamExt, TryStreamExt, stream};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::visibility::Visibility;
+use rustchat_chat::messages::visibility::{ReadAccess, Visibility};
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{CountReplies, FetchThread, Reply, ReplyCount, ReplyCounts, Thread};
@@ -56,11 +56,11 @@ pub(super) async fn place(
 /// The messages that a user may read now: their visibility, and their seqs.
 fn readable(
     state: &StateReader,
-    user: UserId,
+    access: ReadAccess,
     id: ConversationId,
 ) -> Result<(Visibility, SeqRange), Refusal> {
     state.read(|r| {
-        let visibility = r.state.visibility(user, id)?;
+        let visibility = access.visibility(&r.state, id)?;
         let first = visibility.first_seq().max(r.state.removed_upto(id).next());
         Ok((visibility, SeqRange::new(first, r.state.last_seq(id).unwrap_or_default())))
     })
@@ -74,11 +74,11 @@ const fn refused(request: u32, refusal: Refusal) -> Reply {
 pub(crate) async fn thread(
     history: &History,
     state: &StateReader,
-    user: UserId,
+    access: ReadAccess,
     fetch: FetchThread,
 ) -> Result<Reply, HistoryError> {
     let FetchThread { request, conversation: id, message, after } = fetch;
-    let (visibility, visible) = match readable(state, user, id) {
+    let (visibility, visible) = match readable(state, access, id) {
         Ok(readable) => readable,
         Err(why) => return Ok(refused(request, why)),
     };
@@ -95,14 +95,16 @@ pub(crate) async fn thread(
     let changes = history.changes_of(visibility, &mut runs, visible.to).await?;
     let more_after = runs.last().map(Run::last_seq).filter(|end| Some(end) < seqs.last());
     runs.extend(changes);
+    let user = access.user;
     let is_following = state.read(|r| {
         let has_written = r.state.owner(root.id.device) == Some(user)
             || last_writers(&replies, limits::THREAD_WRITERS).contains(&user);
-        let member = r.state.room(id).and_then(|room| room.member(user));
-        member.is_none_or(|member| member.follows(root.id, has_written))
+        r.state.room(id).is_none_or(|room| {
+            room.reader(user).is_some_and(|member| member.follows(root.id, has_written))
+        })
     });
     // The user may have left the room during the reads.
-    if let Err(why) = readable(state, user, id) {
+    if let Err(why) = readable(state, access, id) {
         return Ok(refused(request, why));
     }
     let is_incomplete = threads.is_incomplete;
@@ -150,11 +152,11 @@ async fn read_messages(
 pub(crate) async fn reply_counts(
     history: &History,
     state: &StateReader,
-    user: UserId,
+    access: ReadAccess,
     count: CountReplies,
 ) -> Result<Reply, HistoryError> {
     let CountReplies { request, conversation: id, from, to } = count;
-    let visible = match readable(state, user, id) {
+    let visible = match readable(state, access, id) {
         Ok((_, visible)) => visible,
         Err(why) => return Ok(refused(request, why)),
     };

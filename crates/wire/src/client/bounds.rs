@@ -13,6 +13,9 @@ pub(super) const CLIENT_BOUNDS: &[Bound] = &[
     Bound::new(&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
     Bound::new(&[16, 3, 15, 1], limits::STATUS_ITEMS, "number of members"),
     Bound::new(&[19, 2], limits::SEARCH_WORDS, "number of words"),
+    Bound::new(&[19, 8], limits::SEARCH_WORDS, "number of words"),
+    Bound::new(&[19, 9], limits::SEARCH_WORDS, "number of excluded users"),
+    Bound::new(&[19, 10], limits::SEARCH_WORDS, "number of excluded conversations"),
     Bound::new(&[32, 2, 17, 2], limits::STATUS_ITEMS, "number of members"),
     Bound::new(&[32, 2, 18, 2], limits::STATUS_ITEMS, "number of mentions"),
 ];
@@ -58,6 +61,7 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[24, 2], limits::RUNS_PER_FRAME, "number of runs"),
     Bound::new(&[24, 2, 9], limits::BODIES_PER_FRAME, "number of messages"),
     Bound::new(&[24, 2, 9, 5, ANY], limits::BODIES_PER_FRAME, "size of metadata"),
+    Bound::new(&[24, 5], limits::RUNS_PER_FRAME, "number of rooms"),
     Bound::new(&[28, 1], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[28, 2], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[28, 3], limits::RUNS_PER_FRAME, "number of rooms"),
@@ -84,4 +88,6 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[46, 2, 5], limits::RUNS_PER_FRAME, "number of writers"),
     Bound::new(&[47, 3], limits::STATUS_ITEMS, "number of people"),
     Bound::new(&[48, 4, 1], limits::RUNS_PER_FRAME, "number of outcomes"),
+    Bound::new(&[49, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
+    Bound::new(&[49, 3], limits::STATUS_ITEMS, "number of pins"),
 ];

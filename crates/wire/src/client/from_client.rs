@@ -67,6 +67,7 @@ conversion!(enum Request = Frame {
     PushInfo { request } = AskPush(pb::AskPush),
     FetchThread(fetch: _) = FetchThread,
     CountReplies(count: _) = CountReplies,
+    PreviewRoom { request, room: _ } = PreviewRoom(pb::PreviewRoom),
 } to_pb {
     &Self::ChangeRoom {
         request,
@@ -181,4 +182,9 @@ conversion!(struct Search = pb::Search {
     after_ms,
     before_ms,
     limit,
+    whole_words,
+    excluded_authors,
+    excluded_places,
+    hide_bots,
+    public_rooms,
 });

@@ -6,10 +6,10 @@ use crate::convert::with::{
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
-    Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, ReplyCount, ReplyCounts,
-    SubscriptionInfo, TeamInfo, Thread, Unlisted, Unplaced, UnreachedInfo, UrgentInfo,
-    UrgentRecipient, WARNING, Welcome, Where,
+    Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, FoundRoom, IrcAccess,
+    Matches, Member, NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, ReplyCount,
+    ReplyCounts, RoomPreview, SubscriptionInfo, TeamInfo, Thread, Unlisted, Unplaced,
+    UnreachedInfo, UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;
@@ -59,6 +59,7 @@ conversion!(enum Reply = Frame {
     PushInfo(info: _) = PushInfo,
     Thread(thread: _) = Thread,
     ReplyCounts(counts: _) = ReplyCounts,
+    RoomPreview(preview: _) = RoomPreview,
     Unnotified { conversation: _, text, invitees } = Unnotified(pb::Unnotified),
     Skipped { conversation: _, from: _, to: _, unplaced: _ } = Skipped(pb::Skipped),
 } to_pb {
@@ -172,7 +173,9 @@ conversion!(struct Person = pb::Person {
     is_disabled as disabled,
     away_until_ms,
 });
-conversion!(struct Matches = pb::Matches { request, runs: _, back_to_ms, searched });
+conversion!(struct Matches = pb::Matches { request, runs: _, back_to_ms, searched, rooms: _ });
+conversion!(struct FoundRoom = pb::FoundRoom { id: _, name, is_archived });
+conversion!(struct RoomPreview = pb::RoomPreview { request, room: required("room"), pins: _ });
 
 conversion!(numbers PushState, "state of push" { Off = 0, On = 1, Paused = 2 });
 conversion!(struct PushInfo = pb::PushInfo {

@@ -27,6 +27,8 @@ bitflags::bitflags! {
         const INVITATIONS = 2048;
         /// It wants the newest messages first, so the server may skip a backlog.
         const NEWEST_FIRST = 4096;
+        /// It reads public rooms without joining them.
+        const PUBLIC_ROOMS = 8192;
     }
 
     /// The features in a server's welcome.
@@ -68,5 +70,7 @@ bitflags::bitflags! {
         const PAGING = 131_072;
         /// The cluster supports threads, groups, seen and resolved mentions, and reading invitees.
         const THREADS = 262_144;
+        /// Searches for whole words, with exclusions and in public rooms, and previews of rooms.
+        const FULL_SEARCH = 524_288;
     }
 }

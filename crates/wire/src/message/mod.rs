@@ -20,7 +20,7 @@ pub use crate::status::Status;
 pub use accounts::{ChangePassword, Credentials, DeviceInfo, Person};
 pub use conversations::{ConversationInfo, Details, MarkEntry, Member, RoomInfo};
 pub use features::{ClientFeatures, ServerFeatures};
-pub use history::{Fetch, Matches, Search};
+pub use history::{Fetch, FoundRoom, Matches, RoomPreview, Search};
 pub use push::{
     PushInfo, PushState, SubscriptionInfo, TeamInfo, Unlisted, UnreachedInfo, UrgentInfo,
     UrgentRecipient,

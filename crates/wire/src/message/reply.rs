@@ -3,7 +3,7 @@
 use super::accounts::{DeviceInfo, Person};
 use super::conversations::{ConversationInfo, Details, MarkEntry, Member};
 use super::features::ServerFeatures;
-use super::history::Matches;
+use super::history::{Matches, RoomPreview};
 use super::push::PushInfo;
 use super::sends::{Ack, Unplaced};
 use super::session::{ClusterState, Ready, Welcome, Where};
@@ -187,6 +187,8 @@ pub enum Reply {
     Thread(Thread),
     /// Answer to `CountReplies`.
     ReplyCounts(ReplyCounts),
+    /// Answer to `PreviewRoom`.
+    RoomPreview(RoomPreview),
     /// Mentions in messages of this device have notified nobody.
     Unnotified {
         conversation: ConversationId,

@@ -193,6 +193,11 @@ pub enum Request {
     },
     FetchThread(FetchThread),
     CountReplies(CountReplies),
+    /// Answered with `RoomPreview`.
+    PreviewRoom {
+        request: u32,
+        room: ConversationId,
+    },
 }
 
 impl Request {
@@ -233,6 +238,8 @@ impl Request {
             }
             Self::Certify { .. } => ServerFeatures::CERTIFIES,
             Self::FetchMessage { .. } => ServerFeatures::EDITS,
+            Self::Search(search) if search.needs_full_search() => ServerFeatures::FULL_SEARCH,
+            Self::PreviewRoom { .. } => ServerFeatures::FULL_SEARCH,
             Self::Search(_) | Self::StopSearch { .. } => ServerFeatures::SEARCH,
             Self::SetPresence { .. } | Self::Writing(_) => ServerFeatures::PRESENCE,
             Self::NewToken { .. } | Self::IrcAccess { .. } => ServerFeatures::TOKENS,

@@ -9,9 +9,9 @@ use super::{
 };
 use crate::message::{
     Ack, ChangePassword, ClientFeatures, ClusterState, ConversationInfo, Credentials, Cursor,
-    DeviceCertificate, DeviceInfo, Fetch, Hello, IrcAccess, MarkEntry, Matches, Member, NewToken,
-    OutcomeRun, Purpose, Ready, Reply, Request, Search, SendRun, ServerFeatures, Unplaced, Welcome,
-    Where,
+    DeviceCertificate, DeviceInfo, Fetch, FoundRoom, Hello, IrcAccess, MarkEntry, Matches, Member,
+    NewToken, OutcomeRun, Purpose, Ready, Reply, Request, RoomPreview, Search, SendRun,
+    ServerFeatures, Unplaced, Welcome, Where,
 };
 use crate::web::{DeviceLink, Pairing};
 use rand::Rng;
@@ -19,6 +19,7 @@ use rand::rngs::StdRng;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{LogIndex, Position, Seq};
 use rustchat_chat::rows::Kind;
+use rustchat_chat::rows::Pin;
 
 fn position(rng: &mut StdRng) -> Position {
     Position { group: rng.random(), index: log_index(rng) }
@@ -124,6 +125,11 @@ pub fn request(rng: &mut StdRng) -> Request {
             after_ms: rng.random(),
             before_ms: rng.random(),
             limit: rng.random(),
+            whole_words: list(rng, 0, text),
+            excluded_authors: list(rng, 0, text),
+            excluded_places: list(rng, 0, text),
+            hide_bots: rng.random(),
+            public_rooms: rng.random(),
         }),
         19 => Request::StopSearch { request },
         20 => Request::SetPresence { visible: rng.random(), others: rng.random() },
@@ -135,6 +141,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         30 => Request::NewDeviceLink { request, url: text(rng) },
         31 => Request::PushInfo { request },
         32 | 33 => super::threads::request(rng),
+        34 => Request::PreviewRoom { request, room: conversation(rng) },
         _ => attributes::request(rng),
     }
 }
@@ -241,7 +248,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..45) {
+    match rng.random_range(0..46) {
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -294,7 +301,13 @@ pub fn reply(rng: &mut StdRng) -> Reply {
         23 => {
             let runs = list(rng, 0, run);
             let back_to_ms = rng.random();
-            Reply::Matches(Matches { request, runs, back_to_ms, searched: rng.random() })
+            let room = |rng: &mut StdRng| FoundRoom {
+                id: conversation(rng),
+                name: text(rng),
+                is_archived: rng.random(),
+            };
+            let rooms = list(rng, 0, room);
+            Reply::Matches(Matches { request, runs, back_to_ms, searched: rng.random(), rooms })
         }
         24 => Reply::Searched { request, searched: rng.random(), more: rng.random() },
         25 => Reply::Presence(presence::update(rng)),
@@ -314,6 +327,11 @@ pub fn reply(rng: &mut StdRng) -> Reply {
         }),
         36 => Reply::PushInfo(push_frames::info(rng)),
         41..44 => super::threads::reply(rng),
+        45 => Reply::RoomPreview(RoomPreview {
+            request,
+            room: info(rng),
+            pins: list(rng, 0, |rng| Pin { message: message_id(rng), seq: seq(rng) }),
+        }),
         44 => Reply::Skipped {
             conversation: conversation(rng),
             from: Seq(rng.random()),

@@ -15,6 +15,7 @@ use rustchat_chat::ids::{
 };
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::message::{
@@ -160,7 +161,7 @@ fn only_members_read() {
         with_changes: false,
     };
     let of_bob = outputs_after(&mut reading(&server, "bob", 2), Request::Fetch(fetch));
-    assert_eq!(of_bob, [Output::Ask(Query::History(BOB, fetch))]);
+    assert_eq!(of_bob, [Output::Ask(Query::History(ReadAccess::joined(BOB), fetch))]);
     let of_carol = outputs_after(&mut reading(&server, "carol", 3), Request::Fetch(fetch));
     assert_eq!(refusal(&of_carol), Some(Refusal::NotMember));
 }

@@ -10,6 +10,7 @@ use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, UserId,
 };
 use rustchat_chat::messages::Body;
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
 use rustchat_wire::client::decode_reply;
@@ -307,7 +308,8 @@ fn a_page_is_refused_if_the_user_was_removed_after_the_request() {
         with_changes: false,
     };
     let page = || {
-        let page = queries::history(&server.history, &server.state, user(2), fetch);
+        let page =
+            queries::history(&server.history, &server.state, ReadAccess::joined(user(2)), fetch);
         decode_reply(block_on(page).unwrap()).unwrap()
     };
     assert!(matches!(page(), Reply::History { runs, .. } if !runs.is_empty()));

@@ -14,6 +14,7 @@ use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, UserId,
 };
+use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
@@ -109,7 +110,12 @@ impl Chat {
             current: false,
             with_changes: false,
         };
-        let page = queries::history(&self.server.history, &self.server.state, user(who), fetch);
+        let page = queries::history(
+            &self.server.history,
+            &self.server.state,
+            ReadAccess::joined(user(who)),
+            fetch,
+        );
         match decode_reply(block_on(page).unwrap()).unwrap() {
             Reply::History { runs, .. } => runs,
             other => panic!("{other:?}"),
@@ -127,7 +133,12 @@ impl Chat {
             with_changes: false,
         };
         let Server { history, state, .. } = &self.server;
-        let page = block_on(queries::history_with_changes(history, state, user(who), fetch));
+        let page = block_on(queries::history_with_changes(
+            history,
+            state,
+            ReadAccess::joined(user(who)),
+            fetch,
+        ));
         match decode_reply(page.unwrap()).unwrap() {
             Reply::History { runs, to, .. } => (runs, to),
             other => panic!("{other:?}"),

@@ -14,7 +14,6 @@ use crate::chat::view::search;
 use crate::keymap::Action;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
-use rustchat_chat::search::Pattern;
 use rustchat_chat::text::colours;
 use rustchat_client_core::SearchError;
 use rustchat_client_core::export::ExportRequest;
@@ -56,7 +55,7 @@ fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(),
     let search = &mut model.search;
     search.number = search.number.wrapping_add(1).max(1);
     text.clone_into(&mut search.asked);
-    search.next_pattern = Some(Pattern::new(&query.words).unwrap_or_default());
+    search.next_pattern = Some(query.pattern());
     if model.terminal.is_plain {
         search.begin_results();
     }
@@ -244,7 +243,7 @@ fn on_exported(model: &mut Model, outcome: Result<String, String>, _: &mut Vec<E
 
 /// Searches the loaded messages. Returns the newest first.
 fn loaded_hits(model: &Model, query: &SearchQuery) -> Vec<Hit> {
-    let pattern = Pattern::new(&query.words).unwrap_or_default();
+    let pattern = query.pattern();
     let most = if query.limit == 0 { limits::SEARCH_RESULTS } else { query.limit as usize };
     let mut scratch = String::new();
     let mut hits = Vec::new();

@@ -238,7 +238,8 @@ fn search_results_are_displayed_harmlessly() {
             let long = format!("{} disk {text}", text.repeat(3));
             let texts = [run(5, 7, 1, &[&text]), run(6, 7, 1, &[&long])];
             let runs = texts.map(|run| Run { sender_name: text.clone(), ..run }).to_vec();
-            let part = Ok(SearchPart::Found { runs, back_to_ms: 0, searched: 1 });
+            let part =
+                Ok(SearchPart::Found { runs, back_to_ms: 0, searched: 1, rooms: Vec::new() });
             b.msg(Msg::SearchPart { number: b.model.search.number, part });
             drawn(&b, name);
             assert!(b.screen().contains("2 found so far"), "{name}: {}", b.screen());

@@ -342,7 +342,12 @@ fn a_search_and_who_is_online_are_lines_too() {
     assert_eq!(output.line("/search disk"), [""; 0]);
     let found = |part| Msg::SearchPart { number: 1, part: Ok(part) };
     let runs = vec![run(1, BOB, 5, &["Disk?"])];
-    output.bench.msg(found(SearchPart::Found { runs, back_to_ms: 0, searched: 9 }));
+    output.bench.msg(found(SearchPart::Found {
+        runs,
+        back_to_ms: 0,
+        searched: 9,
+        rooms: Vec::new(),
+    }));
     assert_eq!(output.lines(), ["23 Nov 2026 14:02, bob, /go bob/5: Disk?"]);
     output.bench.msg(found(SearchPart::End { searched: 9, more: false }));
     assert_eq!(output.lines(), ["1 found"]);

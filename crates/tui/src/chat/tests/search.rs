@@ -25,7 +25,10 @@ fn answer(b: &mut Bench, part: SearchPart) {
 }
 
 fn found(b: &mut Bench, runs: Vec<Run>) {
-    answer(b, SearchPart::Found { runs, back_to_ms: START_MS - DAY_MS, searched: 1 });
+    answer(
+        b,
+        SearchPart::Found { runs, back_to_ms: START_MS - DAY_MS, searched: 1, rooms: Vec::new() },
+    );
 }
 
 /// The part of the screen to the right of the list of conversations.
@@ -127,8 +130,12 @@ fn a_closed_or_replaced_search_ends() {
     b.keys("f3 s enter");
     let (number, words) = asked(&b).unwrap();
     assert_eq!(words, ["disks"]);
-    let part =
-        SearchPart::Found { runs: vec![run(1, BOB, 1, &["old"])], back_to_ms: 0, searched: 1 };
+    let part = SearchPart::Found {
+        runs: vec![run(1, BOB, 1, &["old"])],
+        back_to_ms: 0,
+        searched: 1,
+        rooms: Vec::new(),
+    };
     b.msg(Msg::SearchPart { number: number - 1, part: Ok(part) });
     found(&mut b, Vec::new());
     assert!(b.screen().contains("nothing found so far, searching"), "{}", b.screen());

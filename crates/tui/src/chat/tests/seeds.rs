@@ -183,7 +183,8 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
         21..28 => step_in_rooms(b, rng),
         30 => {
             let runs = vec![run(rng.random_range(1..14), n, number, &[pick(rng)])];
-            let part = SearchPart::Found { runs, back_to_ms: number, searched: number };
+            let part =
+                SearchPart::Found { runs, back_to_ms: number, searched: number, rooms: Vec::new() };
             let part = if rng.random() { Ok(part) } else { Err(SearchError::Older) };
             let number = rng.random_range(1..4);
             b.msg(Msg::SearchPart { number, part });

@@ -167,12 +167,18 @@ fn search(typed: &str) -> Value {
     };
     let mut found = json!({
         "words": query.words,
+        "wholeWords": query.whole_words,
+        "excludedAuthors": query.excluded_authors,
+        "excludedPlaces": query.excluded_places,
         "author": query.author,
         "place": query.place,
         "after": time(query.after_ms),
         "before": time(query.before_ms),
     });
-    found.as_object_mut().unwrap().retain(|_, value| value.as_str() != Some(""));
+    found
+        .as_object_mut()
+        .unwrap()
+        .retain(|key, value| key == "words" || (*value != json!("") && *value != json!([])));
     found
 }
 
