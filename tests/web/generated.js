@@ -13,7 +13,7 @@
 /** @typedef {{id: Uint8Array<ArrayBuffer>}} CancelUpload */
 /** @typedef {{request: number, old: string, new: string, keepDevices: boolean}} ChangePassword */
 /** @typedef {{request: number, room: bigint, action?: RoomAction}} ChangeRoom */
-/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair, newDeviceLink?: NewDeviceLink, askPush?: AskPush, fetchThread?: FetchThread, countReplies?: CountReplies}} ClientFrame */
+/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair, newDeviceLink?: NewDeviceLink, askPush?: AskPush, fetchThread?: FetchThread, countReplies?: CountReplies, previewRoom?: PreviewRoom}} ClientFrame */
 /** @typedef {{leaderSeat: number, term: bigint, live: number, voters: number}} Cluster */
 /** @typedef {{id: bigint, kind: number, members: Member[], lastSeq: bigint, title: string, lastAtMs: bigint, room?: RoomInfo}} Conversation */
 /** @typedef {{conversations: Conversation[]}} Conversations */
@@ -41,6 +41,7 @@
 /** @typedef {{message?: MessageId, offset: bigint, length: number}} FileRange */
 /** @typedef {{conversation: bigint, root?: MessageId, on: boolean}} FollowThread */
 /** @typedef {{request: number, user?: UserId, name: string, conversation: bigint}} Found */
+/** @typedef {{id: bigint, name: string, isArchived: boolean}} FoundRoom */
 /** @typedef {{code: number, text: string, retryAfterMs: number}} GoAway */
 /** @typedef {{conversation: bigint, seq: bigint}} Have */
 /** @typedef {{min: number, max: number, features: bigint, purpose: number, device: Uint8Array<ArrayBuffer>, placed: boolean, cluster: Uint8Array<ArrayBuffer>, eventsAfter?: bigint}} Hello */
@@ -54,7 +55,7 @@
 /** @typedef {{marks: MarkEntry[]}} Mark */
 /** @typedef {{conversation: bigint, delivered: bigint, read: bigint, user?: UserId}} MarkEntry */
 /** @typedef {{marks: MarkEntry[]}} Marked */
-/** @typedef {{request: number, runs: Run[], backToMs: bigint, searched: bigint}} Matches */
+/** @typedef {{request: number, runs: Run[], backToMs: bigint, searched: bigint, rooms: FoundRoom[]}} Matches */
 /** @typedef {{user?: UserId, name: string, delivered: bigint, read: bigint, role: number, since: bigint}} Member */
 /** @typedef {{request: number, room: bigint, members: Member[], more: boolean, openTopic?: boolean, voiced: UserId[]}} MemberList */
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
@@ -75,6 +76,7 @@
 /** @typedef {{token: bigint}} Pong */
 /** @typedef {{group: number, index: bigint}} Position */
 /** @typedef {{online: UserNumbers[], offline: UserNumbers[], rooms: RoomPresence[], writing: Writer[]}} Presence */
+/** @typedef {{request: number, room: bigint}} PreviewRoom */
 /** @typedef {{kind: number, url: string, publicKey: Uint8Array<ArrayBuffer>, auth: Uint8Array<ArrayBuffer>, page: string, withText: boolean}} PushEndpoint */
 /** @typedef {{request: number, state: number, key: Uint8Array<ArrayBuffer>, subscriptions: SubscriptionInfo[], hosts: string[], teams: TeamInfo[]}} PushInfo */
 /** @typedef {{sends: SendState[], window: number, windowBytes: number, cursor?: Cursor}} Ready */
@@ -91,18 +93,19 @@
 /** @typedef {{by: string, seq: bigint, from: bigint}} RoomInvitation */
 /** @typedef {{request: number, rooms: Conversation[], more: boolean}} RoomList */
 /** @typedef {{room: bigint, online: number}} RoomPresence */
+/** @typedef {{request: number, room?: Conversation, pins: Pin[]}} RoomPreview */
 /** @typedef {{user?: UserId, reason: string}} RoomRemoval */
 /** @typedef {{request: number, search: string, after: string}} Rooms */
 /** @typedef {{conversation: bigint, firstSeq: bigint, atMs: bigint, sender?: UserId, origin: Uint8Array<ArrayBuffer>, device: Uint8Array<ArrayBuffer>, group: number, firstNumber: bigint, bodies: Body[], senderName: string}} Run */
 /** @typedef {{runs: Run[], index: bigint}} Runs */
-/** @typedef {{request: number, words: string[], author: string, place: string, afterMs: bigint, beforeMs: bigint, limit: number}} Search */
+/** @typedef {{request: number, words: string[], author: string, place: string, afterMs: bigint, beforeMs: bigint, limit: number, wholeWords: string[], excludedAuthors: string[], excludedPlaces: string[], hideBots: boolean, publicRooms: boolean}} Search */
 /** @typedef {{request: number, searched: bigint, more: boolean}} Searched */
 /** @typedef {{conversation: bigint, seqs: bigint[]}} SeenMentions */
 /** @typedef {{runs: SendRun[], confirmed: bigint, signature: Uint8Array<ArrayBuffer>}} Send */
 /** @typedef {{group: number, firstNumber: bigint, conversation?: bigint, user?: UserId, bodies: Body[]}} SendRun */
 /** @typedef {{group: number, lastNumber: bigint}} SendState */
 /** @typedef {{seat: number, host: string, client: number, peer: number}} ServerAddress */
-/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo, thread?: Thread, replyCounts?: ReplyCounts, unnotified?: Unnotified, skipped?: Skipped}} ServerFrame */
+/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo, thread?: Thread, replyCounts?: ReplyCounts, unnotified?: Unnotified, skipped?: Skipped, roomPreview?: RoomPreview}} ServerFrame */
 /** @typedef {{request: number, attribute?: Attribute}} SetAttribute */
 /** @typedef {{visible: boolean, others: boolean}} SetPresence */
 /** @typedef {{conversation: bigint, from: bigint, to: bigint, unplaced?: Unplaced}} Skipped */
@@ -151,7 +154,7 @@ export const MESSAGES = {
   CancelUpload: [undefined,["id","TYPE_BYTES"]],
   ChangePassword: [undefined,["request","TYPE_UINT32"],["old","TYPE_STRING"],["new","TYPE_STRING"],["keepDevices","TYPE_BOOL"]],
   ChangeRoom: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["action","RoomAction","optional"]],
-  ClientFrame: [undefined,["hello","Hello","optional"],["register","Register","optional"],["login","Login","optional"],["token","Token","optional"],["resume","Resume","optional"],["send","Send","optional"],["mark","Mark","optional"],["fetch","Fetch","optional"],["lookup","Lookup","optional"],["ping","Ping","optional"],["devices","Devices","optional"],["revoke","Revoke","optional"],["changePassword","ChangePassword","optional"],undefined,undefined,["changeRoom","ChangeRoom","optional"],["rooms","Rooms","optional"],["members","Members","optional"],["search","Search","optional"],["fetchMessage","FetchMessage","optional"],undefined,["setPresence","SetPresence","optional"],["writing","Writing","optional"],["stopSearch","StopSearch","optional"],undefined,undefined,undefined,undefined,undefined,["newToken","NewToken","optional"],["askIrcAccess","AskIrcAccess","optional"],["setAttribute","SetAttribute","optional"],["watchPeople","WatchPeople","optional"],["askDeviceNames","AskDeviceNames","optional"],["suggestDeviceName","SuggestDeviceName","optional"],["upload","Upload","optional"],["cancelUpload","CancelUpload","optional"],["fetchFile","FetchFile","optional"],undefined,["askIrcServers","AskIrcServers","optional"],["askWebUrls","AskWebUrls","optional"],["pair","Pair","optional"],["newDeviceLink","NewDeviceLink","optional"],["askPush","AskPush","optional"],["fetchThread","FetchThread","optional"],["countReplies","CountReplies","optional"]],
+  ClientFrame: [undefined,["hello","Hello","optional"],["register","Register","optional"],["login","Login","optional"],["token","Token","optional"],["resume","Resume","optional"],["send","Send","optional"],["mark","Mark","optional"],["fetch","Fetch","optional"],["lookup","Lookup","optional"],["ping","Ping","optional"],["devices","Devices","optional"],["revoke","Revoke","optional"],["changePassword","ChangePassword","optional"],undefined,undefined,["changeRoom","ChangeRoom","optional"],["rooms","Rooms","optional"],["members","Members","optional"],["search","Search","optional"],["fetchMessage","FetchMessage","optional"],undefined,["setPresence","SetPresence","optional"],["writing","Writing","optional"],["stopSearch","StopSearch","optional"],undefined,undefined,undefined,undefined,undefined,["newToken","NewToken","optional"],["askIrcAccess","AskIrcAccess","optional"],["setAttribute","SetAttribute","optional"],["watchPeople","WatchPeople","optional"],["askDeviceNames","AskDeviceNames","optional"],["suggestDeviceName","SuggestDeviceName","optional"],["upload","Upload","optional"],["cancelUpload","CancelUpload","optional"],["fetchFile","FetchFile","optional"],undefined,["askIrcServers","AskIrcServers","optional"],["askWebUrls","AskWebUrls","optional"],["pair","Pair","optional"],["newDeviceLink","NewDeviceLink","optional"],["askPush","AskPush","optional"],["fetchThread","FetchThread","optional"],["countReplies","CountReplies","optional"],undefined,undefined,["previewRoom","PreviewRoom","optional"]],
   Cluster: [undefined,["leaderSeat","TYPE_UINT32"],["term","TYPE_UINT64"],["live","TYPE_UINT32"],["voters","TYPE_UINT32"]],
   Conversation: [undefined,["id","TYPE_UINT64"],["kind","TYPE_UINT32"],["members","Member","repeated"],["lastSeq","TYPE_UINT64"],["title","TYPE_STRING"],["lastAtMs","TYPE_UINT64"],["room","RoomInfo","optional"]],
   Conversations: [undefined,["conversations","Conversation","repeated"]],
@@ -179,6 +182,7 @@ export const MESSAGES = {
   FileRange: [undefined,["message","MessageId","optional"],["offset","TYPE_UINT64"],["length","TYPE_UINT32"]],
   FollowThread: [undefined,["conversation","TYPE_UINT64"],["root","MessageId","optional"],["on","TYPE_BOOL"]],
   Found: [undefined,["request","TYPE_UINT32"],["user","UserId","optional"],["name","TYPE_STRING"],["conversation","TYPE_UINT64"]],
+  FoundRoom: [undefined,["id","TYPE_UINT64"],["name","TYPE_STRING"],["isArchived","TYPE_BOOL"]],
   GoAway: [undefined,["code","TYPE_UINT32"],["text","TYPE_STRING"],["retryAfterMs","TYPE_UINT32"]],
   Have: [undefined,["conversation","TYPE_UINT64"],["seq","TYPE_UINT64"]],
   Hello: [undefined,["min","TYPE_UINT32"],["max","TYPE_UINT32"],["features","TYPE_UINT64"],["purpose","TYPE_UINT32"],["device","TYPE_BYTES"],["placed","TYPE_BOOL"],["cluster","TYPE_BYTES"],["eventsAfter","TYPE_UINT64","optional"]],
@@ -192,7 +196,7 @@ export const MESSAGES = {
   Mark: [undefined,["marks","MarkEntry","repeated"]],
   MarkEntry: [undefined,["conversation","TYPE_UINT64"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["user","UserId","optional"]],
   Marked: [undefined,["marks","MarkEntry","repeated"]],
-  Matches: [undefined,["request","TYPE_UINT32"],["runs","Run","repeated"],["backToMs","TYPE_UINT64"],["searched","TYPE_UINT64"]],
+  Matches: [undefined,["request","TYPE_UINT32"],["runs","Run","repeated"],["backToMs","TYPE_UINT64"],["searched","TYPE_UINT64"],["rooms","FoundRoom","repeated"]],
   Member: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["role","TYPE_UINT32"],["since","TYPE_UINT64"]],
   MemberList: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["members","Member","repeated"],["more","TYPE_BOOL"],["openTopic","TYPE_BOOL","optional"],["voiced","UserId","repeated"]],
   Members: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["after","UserId","optional"]],
@@ -213,6 +217,7 @@ export const MESSAGES = {
   Pong: [undefined,["token","TYPE_UINT64"]],
   Position: [undefined,["group","TYPE_UINT32"],["index","TYPE_UINT64"]],
   Presence: [undefined,["online","UserNumbers","repeated"],["offline","UserNumbers","repeated"],["rooms","RoomPresence","repeated"],["writing","Writer","repeated"]],
+  PreviewRoom: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"]],
   PushEndpoint: [undefined,["kind","TYPE_UINT32"],["url","TYPE_STRING"],["publicKey","TYPE_BYTES"],["auth","TYPE_BYTES"],["page","TYPE_STRING"],["withText","TYPE_BOOL"]],
   PushInfo: [undefined,["request","TYPE_UINT32"],["state","TYPE_UINT32"],["key","TYPE_BYTES"],["subscriptions","SubscriptionInfo","repeated"],["hosts","TYPE_STRING","repeated"],["teams","TeamInfo","repeated"]],
   Ready: [undefined,["sends","SendState","repeated"],["window","TYPE_UINT32"],["windowBytes","TYPE_UINT32"],["cursor","Cursor","optional"]],
@@ -229,18 +234,19 @@ export const MESSAGES = {
   RoomInvitation: [undefined,["by","TYPE_STRING"],["seq","TYPE_UINT64"],["from","TYPE_UINT64"]],
   RoomList: [undefined,["request","TYPE_UINT32"],["rooms","Conversation","repeated"],["more","TYPE_BOOL"]],
   RoomPresence: [undefined,["room","TYPE_UINT64"],["online","TYPE_UINT32"]],
+  RoomPreview: [undefined,["request","TYPE_UINT32"],["room","Conversation","optional"],["pins","Pin","repeated"]],
   RoomRemoval: [undefined,["user","UserId","optional"],["reason","TYPE_STRING"]],
   Rooms: [undefined,["request","TYPE_UINT32"],["search","TYPE_STRING"],["after","TYPE_STRING"]],
   Run: [undefined,["conversation","TYPE_UINT64"],["firstSeq","TYPE_UINT64"],["atMs","TYPE_UINT64"],["sender","UserId","optional"],["origin","TYPE_BYTES"],["device","TYPE_BYTES"],["group","TYPE_UINT32"],["firstNumber","TYPE_UINT64"],["bodies","Body","repeated"],["senderName","TYPE_STRING"]],
   Runs: [undefined,["runs","Run","repeated"],["index","TYPE_UINT64"]],
-  Search: [undefined,["request","TYPE_UINT32"],["words","TYPE_STRING","repeated"],["author","TYPE_STRING"],["place","TYPE_STRING"],["afterMs","TYPE_UINT64"],["beforeMs","TYPE_UINT64"],["limit","TYPE_UINT32"]],
+  Search: [undefined,["request","TYPE_UINT32"],["words","TYPE_STRING","repeated"],["author","TYPE_STRING"],["place","TYPE_STRING"],["afterMs","TYPE_UINT64"],["beforeMs","TYPE_UINT64"],["limit","TYPE_UINT32"],["wholeWords","TYPE_STRING","repeated"],["excludedAuthors","TYPE_STRING","repeated"],["excludedPlaces","TYPE_STRING","repeated"],["hideBots","TYPE_BOOL"],["publicRooms","TYPE_BOOL"]],
   Searched: [undefined,["request","TYPE_UINT32"],["searched","TYPE_UINT64"],["more","TYPE_BOOL"]],
   SeenMentions: [undefined,["conversation","TYPE_UINT64"],["seqs","TYPE_UINT64","repeated"]],
   Send: [undefined,["runs","SendRun","repeated"],["confirmed","TYPE_UINT64"],["signature","TYPE_BYTES"]],
   SendRun: [undefined,["group","TYPE_UINT32"],["firstNumber","TYPE_UINT64"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["bodies","Body","repeated"]],
   SendState: [undefined,["group","TYPE_UINT32"],["lastNumber","TYPE_UINT64"]],
   ServerAddress: [undefined,["seat","TYPE_UINT32"],["host","TYPE_STRING"],["client","TYPE_UINT32"],["peer","TYPE_UINT32"]],
-  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"],["thread","Thread","optional"],["replyCounts","ReplyCounts","optional"],["unnotified","Unnotified","optional"],["skipped","Skipped","optional"]],
+  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"],["thread","Thread","optional"],["replyCounts","ReplyCounts","optional"],["unnotified","Unnotified","optional"],["skipped","Skipped","optional"],["roomPreview","RoomPreview","optional"]],
   SetAttribute: [undefined,["request","TYPE_UINT32"],["attribute","Attribute","optional"]],
   SetPresence: [undefined,["visible","TYPE_BOOL"],["others","TYPE_BOOL"]],
   Skipped: [undefined,["conversation","TYPE_UINT64"],["from","TYPE_UINT64"],["to","TYPE_UINT64"],["unplaced","Unplaced","optional"]],
@@ -279,15 +285,15 @@ export const PURPOSE_CHAT = 1;
 export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
-export const CLIENT_FEATURES = 7934n;
-export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n,THREADS:262144n};
+export const CLIENT_FEATURES = 16126n;
+export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n,THREADS:262144n,FULL_SEARCH:524288n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};
 export const Notify = {MENTIONS:0,ALL:1,NOTHING:2};
 export const PushKind = {WEB:0,NTFY:1,IRC:2};
 export const PushState = {OFF:0,ON:1,PAUSED:2};
 export const Reach = {NO_SUBSCRIPTION:0,NOT_ACCEPTED:1,ACCEPTED:2,SHOWN:3,ACKNOWLEDGED:4};
-export const CODES = {NO_SUCH_USER:3,UNKNOWN_DEVICE:7,BAD_CREDENTIALS:8,DEVICE_TAKEN:9,OVERLOADED:10,INVITATION_NEEDED:16,UNREACHABLE:20,NO_SUCH_MESSAGE:31,NO_EDITS_YET:33,HISTORY_UNAVAILABLE:47};
+export const CODES = {NO_SUCH_USER:3,NOT_MEMBER:5,UNKNOWN_DEVICE:7,BAD_CREDENTIALS:8,DEVICE_TAKEN:9,OVERLOADED:10,INVITATION_NEEDED:16,UNREACHABLE:20,BANNED:24,NO_SUCH_MESSAGE:31,NO_EDITS_YET:33,HISTORY_UNAVAILABLE:47};
 export const LIMITS = {bodyBytes:16384,favourites:100,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,nearMarginMs:5,requests:8,searchBytes:4096,searchWords:16,smallRoom:20,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
 /** @type {Record<string, string | undefined>} */
 export const REFUSALS = {1:"this name is taken",2:"a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",3:"there is no such user",4:"there is no such conversation",5:"you are not a member of this conversation",6:"a message has 1 byte to 16 KiB, a reaction at most 64 bytes",7:"this device is unknown here: log in with the password",8:"wrong name or password",9:"this device belongs to another user",10:"the server is overloaded: try again",11:"client and server have no protocol version in common",12:"this server belongs to another cluster",13:"protocol error: a message that is not allowed here",14:"another login of this device came first: try again",15:"you have no such device",16:"new users need an invitation here: register with --invite CODE",17:"this invitation is unknown, used or expired",18:"registration is closed",19:"this cluster is not linked to the one after the @",20:"the other cluster is not answering: try again later",21:"another room has this name",22:"a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",23:"only the room's owners or moderators may do this",24:"you are banned from this room: ask one of its moderators",25:"there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",26:"a topic is one line of at most 400 bytes",27:"this room is archived: it can only be read",28:"somebody else changed the room just now: check it and try again",29:"only users of the room's own cluster may do this or be moderators",30:"rooms work once all servers are up and have this version",31:"this conversation has no such message, or it was deleted",32:"only its author may edit a message; moderators may delete it, too",33:"editing, deleting and reacting work once all servers are up and have this version",34:"the other cluster must be upgraded to support edits, deletions and reactions",35:"this room is no longer shared with your cluster",36:"the other cluster's servers are too old to share rooms",37:"too many searches are running on this server: try again",38:"to change a guest's message, all clusters in this room need version 0.4.0 or later",39:"this works once all servers are up and have this version",40:"this account is disabled: ask an administrator",41:"somebody else changed the account just now: check it and try again",42:"a linked cluster is too old for renamed and deleted users",43:"this name belongs to a person, not to a bot",44:"a label is one line of at most 64 bytes",45:"a user has at most 256 tokens: revoke one first",46:"your quota is used up: delete messages, or ask an administrator",47:"some messages are missing, because the servers that hold them are down or have damaged copies: try again later",48:"the servers that held this message have lost it: send it again",54:"too many urgent messages (3 open, 20 a day, 16 open in a room): cancel one, or send a plain one",55:"an urgent message pages 1 to 2,000 other people who are here: name them with @",56:"urgent messages stay within one cluster: send a plain one",57:"there is no such team: an administrator can add it",58:"you may not change this team: ask an administrator",59:"a name is unknown, disabled or a bot: check the list",60:"a team has at most 50 members, and a cluster 100 teams",61:"you have muted 500 conversations: unmute one first",62:"this is not the code in the drill's push notification"};

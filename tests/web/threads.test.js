@@ -161,8 +161,9 @@ test("a conversation can be followed", async (t) => {
     await cluster.run(["rooms", "set", "db", "--private", "off", "--shared-history", "on"]);
     const id = await bob("#db", "Failover at noon");
     await pasteLink(alice, elsewhere(id, conversation));
-    await alice.press("Join #db");
     await becomes(() => alice.text(".found .text"), "Failover at noon");
+    await alice.press("Join");
+    await alice.page.waitForSelector("textarea", { visible: true });
     await cluster.send("bob", "#db", [], "--delete", id);
     await becomes(() => alice.messages(), []);
     await alice.goTo("bob");

@@ -17,6 +17,7 @@ export { createGroup } from "./ui/dialogs/new-group.js";
 export { createRoom } from "./ui/dialogs/new-room.js";
 export { showReactions, showSender, showTopic } from "./ui/dialogs/details.js";
 export { openMessageLink } from "./ui/dialogs/message-link.js";
+export { Previews, drawPreviewNotice } from "./ui/preview.js";
 export { ThreadView } from "./ui/thread-view.js";
 export { showFile } from "./ui/viewer/viewer.js";
 export { offduty, team } from "./commands/duty.js";

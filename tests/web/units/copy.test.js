@@ -255,14 +255,29 @@ test("the search finds last texts, by all conditions", async (t) => {
     "well from:alice": [],
     "well after:2h": [],
     ful: [],
+    lod: ["disk in Łódź"],
+    "word:lod": [],
+    'word:"IN lodz"': ["disk in Łódź"],
+    "disk -in:#room2": ["disk in Łódź"],
+    "disk -in:#room1 -in:#ROOM2": [],
+    "well -from:Bob": [],
+    "well -from:alice": ["all is well"],
   };
-  for (const [typed, expected] of Object.entries(cases)) {
+  const find = async (typed, options) => {
     let found;
     const onPart = ({ matches }) =>
       (found = matches.runs.map(({ bodies }) => fromUtf8(bodies[0].data)));
-    await tab.copy.answer({ search: parseSearch(typed, Date.now()) }, onPart);
-    assert.deepEqual(found, expected, typed);
-  }
+    await tab.copy.answer({ search: { ...parseSearch(typed, Date.now()), ...options } }, onPart);
+    return found;
+  };
+  for (const [typed, expected] of Object.entries(cases))
+    assert.deepEqual(await find(typed), expected, typed);
+
+  assert.deepEqual(await find("well", { hideBots: true }), ["all is well"]);
+  const bob = { ...DEVICE.account.user, number: 2n };
+  tab.model.people.onPeople([{ user: bob, name: "bob", fullName: "", bot: true }]);
+  assert.deepEqual(await find("well", { hideBots: true }), []);
+  assert.deepEqual(await find("well"), ["all is well"]);
 });
 
 const logInAs = (number, keepsCopy) =>

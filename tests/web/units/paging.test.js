@@ -108,7 +108,9 @@ test("an edit replaces the labels and keeps the urgency, also in an offline sear
   message.apply(messagesOf(runs)[1], true);
   assert.deepEqual(statesOf(message), ["[HEIL] good"]);
   const records = [{ description: { info: {} }, kept: { runs } }];
-  const [found] = messagesOf(matchesOf({ byId: () => setUp().here }, records, { words: ["db1"] }));
+  const [found] = messagesOf(
+    matchesOf({ nameOf: () => "bob", byId: () => setUp().here }, records, { words: ["db1"] }),
+  );
   assert.deepEqual([statesOf(found), found.metadata.urgency], [["[HEIL] good"], 0]);
 });
 

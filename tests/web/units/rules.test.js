@@ -43,7 +43,7 @@ function search(typed) {
   try {
     const { afterMs, beforeMs, ...others } = parseSearch(typed, NOW_MS);
     const all = Object.entries({ ...others, after: time(afterMs), before: time(beforeMs) });
-    return Object.fromEntries(all.filter(([, value]) => value !== ""));
+    return Object.fromEntries(all.filter(([key, value]) => key === "words" || value.length > 0));
   } catch (error) {
     return error.message;
   }

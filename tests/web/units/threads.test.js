@@ -309,7 +309,13 @@ test("a search of the saved copy is repeated in full once a server answers", asy
   room.push(Kind.TEXT);
   const chat = {
     status: {},
-    model: { byId: () => room.conversation, find: () => room.conversation, deleted: new Set() },
+    copy: { isShown: true },
+    model: {
+      byId: () => room.conversation,
+      conversations: new Map([[room.conversation.key, room.conversation]]),
+      supports: () => true,
+      deleted: new Set(),
+    },
     onChange() {},
     async read(_, onPart) {
       if (chat.status.server) onPart({ matches: { runs: [room.run(1)] } });
@@ -320,6 +326,7 @@ test("a search of the saved copy is repeated in full once a server answers", asy
   await search.run("text");
   assert.deepEqual([search.isLocal, search.results.length], [true, 0]);
   chat.status.server = {};
+  chat.copy.isShown = false;
   await search.verify();
   assert.deepEqual([search.isLocal, search.results.length], [false, 1]);
 });

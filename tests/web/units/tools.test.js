@@ -42,7 +42,8 @@ async function exported(length, serve, request = {}) {
     for (let seq = fetch.from; seq <= fetch.to; seq++) runs.push(runAt(seq));
     return { history: { runs: serve(runs, { model, stop }) ?? runs } };
   };
-  const model = { conversations: new Map([[room.key, room]]), deleted: new Set() };
+  const conversations = new Map([[room.key, room]]);
+  const model = { conversations, find: (key) => conversations.get(key), deleted: new Set() };
   const { contents, ...result } = await exportConversation(
     { model, status: { server: {} }, client: { read } },
     room,

@@ -52,6 +52,8 @@ export class Conversation {
   /** The user has marked it as unread during this visit, so looking at it reads nothing. */
   isKeptUnread = false;
   isMuted = false;
+  /** A public room that the user reads without joining it; see preview.js. */
+  isPreview = false;
   /** The last report that nobody acknowledged the user's urgent message. @type {Message | undefined} */
   unanswered;
   /** Messages up to this seq were in view, but some stay unread until the user's next input. */

@@ -1,8 +1,9 @@
 // Finds the message that a link names.
 
 import { messageKey } from "../protocol/bytes.js";
-import { Code, hasCode } from "../protocol/codes.js";
+import { Code, Feature, hasCode } from "../protocol/codes.js";
 import { fetchMessage } from "./history.js";
+import { UnjoinedRoom, denialOf } from "./preview.js";
 
 /** @import { MessageLink } from "../text/message-link.js" */
 /** @import { Chat } from "./chat.js" */
@@ -12,7 +13,8 @@ import { fetchMessage } from "./history.js";
 const MOST_CONVERSATIONS = 100;
 
 /**
- * Returns nothing only if every conversation has denied having it.
+ * Looks in the user's conversations, and in the public room that the link names. Returns nothing only
+ * if each of them has denied having it.
  * @param {Chat} chat
  * @param {MessageLink} link
  */
@@ -32,14 +34,19 @@ export async function locate({ model, read }, { id, conversation: hint }) {
         Number(b.name.includes("@")) - Number(a.name.includes("@")) || b.lastAtMs - a.lastAtMs,
     );
   const others = all.filter((one) => one.id !== hint).slice(0, MOST_CONVERSATIONS);
+  const hinted = all.filter((one) => one.id === hint);
+  const isUnjoined = hint && !model?.byId(hint) && model?.supports(Feature.FULL_SEARCH);
+  if (isUnjoined) hinted.push(new UnjoinedRoom(hint));
+  /** A ban is reported, since joining would not help. @param {unknown} error */
+  const isAbsent = (error) =>
+    hasCode(error, Code.NO_SUCH_MESSAGE) ||
+    (isUnjoined && denialOf(error) && !hasCode(error, Code.BANNED));
   let failure;
-  for (const group of [all.filter((one) => one.id === hint), others]) {
+  for (const group of [hinted, others]) {
     try {
       return await Promise.any(group.map(lookIn));
     } catch (error) {
-      failure ??= /** @type {AggregateError} */ (error).errors.find(
-        (one) => !hasCode(one, Code.NO_SUCH_MESSAGE),
-      );
+      failure ??= /** @type {AggregateError} */ (error).errors.find((one) => !isAbsent(one));
     }
   }
   if (failure) throw failure;

@@ -16,6 +16,8 @@ const MOST_DELETED = 1000;
 export class Model {
   /** @type {Map<string, Conversation>} */
   conversations = new Map();
+  /** The open room, if the user reads it without joining. @type {Conversation | undefined} */
+  preview;
   people = new People();
   /** Gets each pushed message once. @type {(conversation: Conversation, message: Message) => void} */
   onNews = () => {};
@@ -77,7 +79,8 @@ export class Model {
 
   /** @param {string} key That of a direct conversation may be from before its first message. */
   find(key) {
-    const existing = this.conversations.get(key);
+    const existing =
+      this.conversations.get(key) ?? (this.preview?.key === key ? this.preview : undefined);
     const person = existing ? undefined : this.people.byKey.get(key.replace(DIRECT, ""));
     return person?.user && person.name ? this.direct(person.user, person.name) : existing;
   }
@@ -121,6 +124,7 @@ export class Model {
     const isFirst = history !== this.#history;
     if (isFirst && this.#history) {
       this.conversations.clear();
+      this.preview = undefined;
       this.people = new People();
     }
     this.#history = history;
@@ -183,7 +187,7 @@ export class Model {
       for (const message of messages) {
         conversation.onMessage(message, this.me);
         if (message.kind === Kind.DELETION && message.refersTo)
-          this.#onDeleted(messageKey(message.refersTo));
+          this.onDeleted(messageKey(message.refersTo));
         if (message.seq <= conversation.announced) continue;
         conversation.announced = message.seq;
         this.onNews(conversation, message);
@@ -205,7 +209,7 @@ export class Model {
   }
 
   /** @param {string} key */
-  #onDeleted(key) {
+  onDeleted(key) {
     const [oldest] = this.deleted.add(key);
     if (this.deleted.size > MOST_DELETED) this.deleted.delete(oldest);
   }

@@ -4,9 +4,14 @@ import { LIMITS } from "../generated.js";
 import { toUtf8 } from "../protocol/bytes.js";
 import { pointInTime } from "./time.js";
 
-/** A phrase, whose last quote may be missing, or a word. */
-const PART = /["“”„＂]([^"“”„＂]*)["“”„＂]?|\P{White_Space}+/gu;
-const CONDITION = /^(from|in|after|before)[:：](.*)/i;
+/** @import { Search } from "../generated.js" */
+/** @typedef {Omit<Search, "request" | "limit" | "hideBots" | "publicRooms">} Query */
+
+const KEY = /^(-?from|-?in|after|before|word)[:：]/i;
+/** The last quote may be missing. */
+const PHRASE = /^["“”„＂]([^"“”„＂]*)["“”„＂]?/;
+const WORD = /^\P{White_Space}*/u;
+const SPACE = /^\p{White_Space}+/u;
 /** Accents and invisible characters, which searches ignore. Servers know those of more scripts. */
 const NOTHING = /^[\u0300-\u0362\p{Default_Ignorable_Code_Point}]+$/u;
 
@@ -25,12 +30,36 @@ function timeOf(key, value, nowMs) {
   throw new Error(`${key}: wants a date such as 2026-12-01, or 2h`);
 }
 
-/** @param {string[]} words */
-function checkWords(words) {
-  if (words.length > LIMITS.searchWords || toUtf8(words.join("")).length > LIMITS.searchBytes) {
+/** @param {string} text */
+const isBlank = (text) => text.replace(SPACE, "") === "";
+
+/**
+ * Yields the words, and the values of conditions with their keys. Words and the value of `word:` may
+ * be quoted.
+ * @param {string} typed
+ */
+function* partsOf(typed) {
+  let rest = typed.replace(SPACE, "");
+  while (rest) {
+    const [prefix = "", written = ""] = KEY.exec(rest) ?? [];
+    const key = written.toLowerCase();
+    rest = rest.slice(prefix.length);
+    const phrase = key === "" || key === "word" ? PHRASE.exec(rest) : null;
+    const [part = "", value = part] = phrase ?? WORD.exec(rest) ?? [];
+    if (key || !isBlank(value)) yield { key, value };
+    rest = rest.slice(part.length).replace(SPACE, "");
+  }
+}
+
+/** @param {Query} query */
+function check({ words, wholeWords, excludedAuthors, excludedPlaces, afterMs, beforeMs }) {
+  if (beforeMs > 0n && afterMs >= beforeMs) throw new Error("after: must be earlier than before:");
+  const all = [...words, ...wholeWords];
+  const longest = Math.max(all.length, excludedAuthors.length, excludedPlaces.length);
+  if (longest > LIMITS.searchWords || toUtf8(all.join("")).length > LIMITS.searchBytes) {
     throw new Error("the search has too many words, or too long ones");
   }
-  const nothing = words.find((word) => NOTHING.test(word));
+  const nothing = all.find((word) => NOTHING.test(word));
   if (nothing) throw new Error(`no text can contain ${nothing}`);
 }
 
@@ -40,30 +69,36 @@ function checkWords(words) {
  * @param {number} nowMs
  */
 export function parseSearch(typed, nowMs) {
-  /** @type {string[]} */
-  const words = [];
-  const search = { words, author: "", place: "", afterMs: 0n, beforeMs: 0n };
-  const keys = new Set();
-  for (const [part, word = part] of typed.matchAll(PART)) {
-    const [, condition, value = ""] = CONDITION.exec(part) ?? [];
-    if (!condition) {
-      if (/\P{White_Space}/u.test(word)) words.push(word);
-      continue;
-    }
-    const key = condition.toLowerCase();
-    if (key === "from") search.author = nameOf(key, value);
-    else if (key === "in") search.place = nameOf(key, value);
-    else if (key === "after") search.afterMs = timeOf(key, value, nowMs);
-    else search.beforeMs = timeOf(key, value, nowMs);
-    if (keys.has(key)) throw new Error(`${key}: can be given only once`);
-    keys.add(key);
-  }
-  if (words.length === 0 && keys.size === 0) {
+  const parts = [...partsOf(typed)];
+  if (parts.length === 0) {
     throw new Error("type what to look for, such as: disk full from:bob in:#ops after:2h");
   }
-  if (search.beforeMs > 0n && search.afterMs >= search.beforeMs) {
-    throw new Error("after: must be earlier than before:");
+  /** @type {Query} */
+  const query = {
+    words: [],
+    wholeWords: [],
+    author: "",
+    place: "",
+    excludedAuthors: [],
+    excludedPlaces: [],
+    afterMs: 0n,
+    beforeMs: 0n,
+  };
+  const given = new Set();
+  for (const { key, value } of parts) {
+    if (key === "word" && isBlank(value)) throw new Error("word: wants a word such as db1");
+    if (key === "") query.words.push(value);
+    else if (key === "word") query.wholeWords.push(value);
+    else if (key === "-from") query.excludedAuthors.push(nameOf("from", value));
+    else if (key === "-in") query.excludedPlaces.push(nameOf("in", value));
+    else {
+      if (key === "from") query.author = nameOf(key, value);
+      else if (key === "in") query.place = nameOf(key, value);
+      else query[key === "after" ? "afterMs" : "beforeMs"] = timeOf(key, value, nowMs);
+      if (given.has(key)) throw new Error(`${key}: can be given only once`);
+      given.add(key);
+    }
   }
-  checkWords(words);
-  return search;
+  check(query);
+  return query;
 }

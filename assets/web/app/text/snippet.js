@@ -4,13 +4,14 @@ import { flatten } from "./blocks.js";
 import { findLinks, shorten } from "./links.js";
 import { fold } from "./names.js";
 import { printable } from "./printable.js";
+import { findWord, foldWords, hasWord } from "./words.js";
 
 const BEFORE_MATCH = 60;
 const LENGTH = 160;
 
 /**
  * A link stays whole only if the match is in the part that would go.
- * @type {(line: string, words: string[]) => string}
+ * @type {(line: string, words: import("./words.js").Word[]) => string}
  */
 function withShortLinks(line, words) {
   let result = "";
@@ -20,7 +21,7 @@ function withShortLinks(line, words) {
     const { shown, after } = shorten(link);
     const rest = fold(shown);
     const whole = fold(link);
-    if (!after || words.some((word) => whole.includes(word) && !rest.includes(word))) continue;
+    if (!after || words.some((word) => hasWord(whole, word) && !hasWord(rest, word))) continue;
     result += `${line.slice(next, start)}${shown}…`;
     next = end;
   }
@@ -31,9 +32,10 @@ function withShortLinks(line, words) {
  * Returns pieces of which every second is a match. As on the servers, case and accents do not count.
  * @param {string} text
  * @param {string[]} words
+ * @param {string[]} wholeWords
  */
-export function snippet(text, words) {
-  const wanted = words.map(fold).filter(Boolean);
+export function snippet(text, words, wholeWords = []) {
+  const wanted = foldWords(words, wholeWords);
   const letters = printable(withShortLinks(flatten(text), wanted)).match(/.\p{M}*/gu) ?? [];
   const byLetter = new Map([...new Set(letters)].map((letter) => [letter, fold(letter)]));
   let folded = "";
@@ -45,8 +47,9 @@ export function snippet(text, words) {
   }
   const matched = new Uint8Array(letters.length);
   for (const word of wanted) {
-    for (let at = folded.indexOf(word); at >= 0; at = folded.indexOf(word, at + word.length))
-      matched.fill(1, origins[at], origins[at + word.length - 1] + 1);
+    const { length } = word.folded;
+    for (let at = findWord(folded, word); at >= 0; at = findWord(folded, word, at + length))
+      matched.fill(1, origins[at], origins[at + length - 1] + 1);
   }
   const start = Math.max(matched.indexOf(1) - BEFORE_MATCH, 0);
   const pieces = [start > 0 ? "…" : ""];

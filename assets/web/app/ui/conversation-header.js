@@ -58,7 +58,7 @@ export class ConversationHeader {
       },
       topic: Boolean(room?.topic) && this.#topic.element,
       isPrivate: room?.private && !conversation.isGroup,
-      members: room?.members.toLocaleString(),
+      members: !conversation.isPreview && room?.members.toLocaleString(),
       pins: details?.pins.length ?? 0,
       elsewhere: this.#elsewhere,
       close: () => navigation.close(),

@@ -178,6 +178,8 @@ export class ConversationView {
   }
 
   #drawNotice() {
+    if (this.conversation.isPreview)
+      return rarePart.exports?.drawPreviewNotice(this.#notice, this.#chat, this.conversation);
     const { id = 0n, title, isInvitation, mustJoin, invitedInWords } = this.conversation;
     const accept = () => attempt(() => this.#chat.join(id));
     const decline = () => attempt(() => this.#chat.changeRoom(id, { role: { role: Role.NONE } }));

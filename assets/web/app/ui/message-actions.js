@@ -77,6 +77,7 @@ function actionsFor(context, message) {
   const { chat, conversation, navigation, thread, compose, openThread } = context;
   if (message.kind !== Kind.TEXT) return [];
   const isOwn = message.senderKey === chat.model?.me;
+  const { isPreview } = conversation;
   const isWritable = mayWrite(conversation);
   const link = messageFragment({ id: message.id, conversation: conversation.id });
   const on = !isPinned(conversation, message);
@@ -116,7 +117,12 @@ function actionsFor(context, message) {
       key: "r",
       run: () => compose("reply", message),
     },
-    { icon: "unread", label: "Mark as unread", key: "u", run: () => attempt(markUnread) },
+    !isPreview && {
+      icon: "unread",
+      label: "Mark as unread",
+      key: "u",
+      run: () => attempt(markUnread),
+    },
     {
       icon: "copy",
       label: "Copy the text",
@@ -149,13 +155,14 @@ function actionsFor(context, message) {
     },
     isOwn &&
       isWritable && { icon: "edit", label: "Edit", key: "e", run: () => compose("edit", message) },
-    (isOwn || conversation.isModerator) && {
-      icon: "delete",
-      label: "Delete",
-      key: "d",
-      isDanger: true,
-      run: () => attempt(remove),
-    },
+    !isPreview &&
+      (isOwn || conversation.isModerator) && {
+        icon: "delete",
+        label: "Delete",
+        key: "d",
+        isDanger: true,
+        run: () => attempt(remove),
+      },
   ];
   return all.filter((action) => action !== false);
 }

@@ -1,6 +1,7 @@
 // The screen of a user who is logged in: the list, the open conversation, and the keys for both.
 
 import { applyMutes } from "../model/bookmarks.js";
+import { rarePart } from "../parts.js";
 import { watchAttention } from "./attention.js";
 import { showUnnotified } from "./composer/remarks.js";
 import { ConversationView } from "./conversation-view.js";
@@ -33,6 +34,8 @@ export class Shell {
   #empty;
   /** @type {ConversationView | undefined} */
   #view;
+  /** @type {import("../rare-part.js").Previews | undefined} */
+  #previews;
   #hasBegun = false;
 
   /**
@@ -108,24 +111,34 @@ export class Shell {
     // A link in the address waits for a server.
     const mayBegin = location.hash ? chat.status.server : chat.canRead;
     if (!this.#hasBegun && mayBegin) this.#begin(model);
+    this.#previews ??= rarePart.exports && new rarePart.exports.Previews(chat, this.#navigation);
+    const placeholder = this.#previews?.draw(model);
     const conversation = chat.open;
-    const isOther =
-      this.#view?.conversation !== conversation || (this.#view && !this.#view.timeline.isCurrent);
+    const last = this.#view;
+    // Joining replaces the view of a room, but the reader stays where they are.
+    const hasJoined =
+      last?.conversation.isPreview &&
+      last.conversation.key === conversation?.key &&
+      !conversation.isPreview;
+    const placeBefore = hasJoined && last.timeline.position.place;
+    const isOther = last?.conversation !== conversation || (last && !last.timeline.isCurrent);
     if (isOther) {
       this.#removeView();
       this.#view = conversation && new ConversationView(chat, conversation, this.#navigation);
     }
     const view = this.#view;
-    this.element.classList.toggle("is-open", view !== undefined);
+    const pane = view?.element ?? placeholder;
+    this.element.classList.toggle("is-open", pane !== undefined);
     // No other conversation takes its place, where the rest of a sentence would be sent.
     const isGone = chat.openKey !== "" && chat.status.server !== undefined;
     render(this.#greeting, { isGone }, ({ isGone }) => [
       h("h1", {}, isGone ? "You are not in this conversation" : "Welcome"),
       h("p", {}, "Join a room, make a new one, or write to somebody."),
     ]);
-    arrange(this.#main, [view?.element ?? this.#empty]);
-    const place = this.#navigation.takePlace();
-    if (place) view?.timeline.position.goTo(place);
+    arrange(this.#main, [pane ?? this.#empty]);
+    // The place waits for the view of a room that is still loading.
+    const place = view && (this.#navigation.takePlace() ?? placeBefore);
+    if (place) view.timeline.position.goTo(place);
     view?.draw(model);
     showUnnotified(chat, model);
     this.#sidebar.draw(model);
@@ -135,6 +148,7 @@ export class Shell {
   /** Call this when the user is logged out. */
   clear() {
     this.#hasBegun = false;
+    this.#previews?.close();
     this.#removeView();
   }
 

@@ -10,6 +10,7 @@ import { tally } from "./list-row.js";
 import { MessageList } from "./message-list.js";
 import { repliesInWords } from "./message-parts.js";
 import { attempt } from "./notices.js";
+import { drawPreviewNotice } from "./preview.js";
 import { render } from "./render.js";
 import { Scroller } from "./scroller.js";
 import { ThreadReading } from "./thread-reading.js";
@@ -61,6 +62,7 @@ export class ThreadView {
     }),
   );
   #state = h("div", { class: "edge", role: "status" });
+  #notice = h("div", { class: "closed" });
 
   /**
    * @param {Pick<Context, "chat" | "conversation" | "navigation" | "openThread">} context
@@ -107,6 +109,7 @@ export class ThreadView {
         iconButton("close", "Close the thread (Esc)", () => navigation.closeThread()),
       ),
       h("div", { class: "timeline" }, this.#scroller.element),
+      this.#notice,
       this.composer.element,
     );
   }
@@ -128,6 +131,7 @@ export class ThreadView {
     this.#drawElsewhere(model);
     this.#drawFollow();
     this.#drawState();
+    drawPreviewNotice(this.#notice, this.#chat, this.#conversation);
     this.composer.draw();
     const keys = new Set([this.#rootKey, rootKey, ...messages.map(({ key }) => key)]);
     const outbox = this.#chat.outbox.filter(
@@ -157,7 +161,8 @@ export class ThreadView {
 
   #drawFollow() {
     const { isFollowing } = this.#thread;
-    const isOffered = this.#conversation.isRoom && isFollowing !== undefined;
+    const { isRoom, isPreview } = this.#conversation;
+    const isOffered = isRoom && !isPreview && isFollowing !== undefined;
     const toggle = () => attempt(() => this.#thread.follow(!isFollowing));
     render(
       this.#follow,

@@ -4,6 +4,7 @@ import { messageKey, toUtf8 } from "../../protocol/bytes.js";
 import { Kind } from "../../protocol/codes.js";
 import { editedText } from "../../text/file-line.js";
 import { fold } from "../../text/names.js";
+import { foldWords, hasWord } from "../../text/words.js";
 import { messagesOf } from "../message.js";
 import { messageOf, subjectOf } from "./excerpt.js";
 
@@ -69,18 +70,33 @@ function currentBody({ kind, refersTo, written, metadata, mustPage, lastEdit }) 
 }
 
 /**
+ * Returns a test of whether a name is the only wanted one, if there is one, and is not excluded.
+ * @param {string} [only]
+ * @param {string[]} [excluded]
+ */
+function nameFilter(only = "", excluded = []) {
+  const wanted = fold(only);
+  const unwanted = new Set(excluded.map(fold));
+  return (/** @type {string} */ name) =>
+    (wanted === "" || wanted === fold(name)) && !unwanted.has(fold(name));
+}
+
+/**
  * All matches, the newest first, each with its last text.
  * @param {Model} model
  * @param {Iterable<CopyRecord>} records
  * @param {NonNullable<Request["search"]>} search
  */
-export function matchesOf(model, records, { words = [], author, place, afterMs = 0n, beforeMs }) {
-  const folded = words.map(fold);
+export function matchesOf(model, records, search) {
+  const { afterMs = 0n, beforeMs, hideBots } = search;
+  const words = foldWords(search.words ?? [], search.wholeWords ?? []);
+  const isAuthorWanted = nameFilter(search.author, search.excludedAuthors);
+  const isPlaceWanted = nameFilter(search.place, search.excludedPlaces);
   /** @type {Run[]} */
   const found = [];
   for (const { description, kept } of records) {
     const conversation = model.byId(description.info.id);
-    if (!conversation || (place && fold(place) !== fold(conversation.name))) continue;
+    if (!conversation || !isPlaceWanted(conversation.name)) continue;
     const messages = messagesOf(kept.runs);
     const byKey = new Map(messages.map((message) => [message.key, message]));
     for (const edit of messages) {
@@ -91,9 +107,10 @@ export function matchesOf(model, records, { words = [], author, place, afterMs =
       const { kind, text, senderKey, senderName } = message;
       const run = kept.runs[index];
       if (kind !== Kind.TEXT || run.atMs < afterMs || (beforeMs && run.atMs >= beforeMs)) continue;
-      if (author && fold(author) !== model.nameOf(conversation, senderKey, senderName)) continue;
+      if (!isAuthorWanted(model.nameOf(conversation, senderKey, senderName))) continue;
+      if (hideBots && model.people.byKey.get(senderKey)?.bot) continue;
       const plain = fold(text);
-      if (folded.every((word) => plain.includes(word)))
+      if (words.every((word) => hasWord(plain, word)))
         found.push({ ...run, bodies: [currentBody(message)] });
     }
   }

@@ -99,7 +99,7 @@ export class SavedCopy {
       const all = matchesOf(model, records.values(), search);
       const runs = all.slice(0, search.limit || MOST_MATCHES);
       const progress = { request: 0, searched: BigInt(all.length) };
-      onPart?.({ matches: { ...progress, runs, backToMs: 0n } });
+      onPart?.({ matches: { ...progress, runs, rooms: [], backToMs: 0n } });
       return { searched: { ...progress, more: all.length > runs.length } };
     }
     const record = records?.get((fetch ?? fetchMessage)?.conversation);

@@ -157,8 +157,8 @@ export class ExportSource {
   async #read(frame, onDelay = this.#reader.onDelay) {
     const answer = await this.#chat.client.read(frame, { ...this.#reader, onDelay });
     // A restore replaces the conversation, and gives its seqs to other messages.
-    if (this.#chat.model?.conversations.get(this.#conversation.key) !== this.#conversation)
-      throw new Error("you have left this conversation, or the cluster was restored");
+    if (this.#chat.model?.find(this.#conversation.key) !== this.#conversation)
+      throw new Error("you can no longer read this conversation, or the cluster was restored");
     return answer;
   }
 }

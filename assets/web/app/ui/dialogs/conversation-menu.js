@@ -39,6 +39,13 @@ function item(icon, label, action) {
 /** @type {(chat: Chat, conversation: Conversation, navigation: Navigation) => (MenuItem | false)[]} */
 function itemsFor(chat, conversation, navigation) {
   const { id, title, room, isRoom, isSilent, unread, mentions, details, lastSeq } = conversation;
+  const reading = [
+    Boolean(details?.pins.length) &&
+      conversation === chat.open &&
+      item("pin", "Pinned messages", () => showPins(chat, conversation, navigation)),
+    item("download", "Export…", () => showExport(chat, conversation)),
+  ];
+  if (conversation.isPreview) return reading;
   if (conversation.isInvitation)
     return [
       item("next", "Answer the invitation", () => navigation.open(conversation.key)),
@@ -77,10 +84,7 @@ function itemsFor(chat, conversation, navigation) {
     isRoom && !isSilent && item("muted", "Mute", muteRoom),
     isRoom &&
       item("people", "Members and settings", () => showRoom(chat, conversation, navigation)),
-    Boolean(details?.pins.length) &&
-      conversation === chat.open &&
-      item("pin", "Pinned messages", () => showPins(chat, conversation, navigation)),
-    item("download", "Export…", () => showExport(chat, conversation)),
+    ...reading,
     isRoom
       ? item("close", "Leave…", () => confirmLeaving(chat, conversation))
       : unread === 0 && item("close", "Take off the list", close),
@@ -96,7 +100,7 @@ function itemsFor(chat, conversation, navigation) {
 export function showConversationMenu(chat, conversation, navigation, anchor) {
   const menu = openMenu(conversation.title, itemsFor(chat, conversation, navigation), anchor);
   menu.follow(() => {
-    if (chat.model?.conversations.get(conversation.key) !== conversation) menu.close();
+    if (chat.model?.find(conversation.key) !== conversation) menu.close();
   });
 }
 

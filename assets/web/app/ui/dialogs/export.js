@@ -169,7 +169,7 @@ class ExportDialog {
   }
 
   #draw() {
-    if (this.#chat.model?.conversations.get(this.#conversation.key) !== this.#conversation)
+    if (this.#chat.model?.find(this.#conversation.key) !== this.#conversation)
       return this.#dialog.close();
     for (const time of this.#times) time.hidden = this.#range.value !== CHOSEN;
     // A half-typed time that is hidden would keep the form from being submitted.

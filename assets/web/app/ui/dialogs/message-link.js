@@ -1,7 +1,7 @@
 // Goes to the message of a link, or says why that is not possible.
 
 import { locate, roomToJoin } from "../../model/locate.js";
-import { Code, hasCode } from "../../protocol/codes.js";
+import { Code, Feature, hasCode } from "../../protocol/codes.js";
 import { parseMessageLink } from "../../text/message-link.js";
 import { fill, h } from "../dom.js";
 import { toast } from "../toast.js";
@@ -11,6 +11,7 @@ import { openDialog } from "./dialog.js";
 const DAMAGED = "This link is incomplete. Ask its sender to copy all of it.";
 const OFFLINE = "The message opens as soon as a server answers.";
 const UNSAVED = "This message is not in the saved copy. It opens as soon as a server answers.";
+const BANNED = "This message seems to be in a room from which you are banned.";
 const UNREADABLE =
   "This message was removed, is from before you joined, or is in a private conversation that you are not in. Ask the sender of the link.";
 
@@ -33,7 +34,13 @@ export function openMessageLink(chat, navigation, url) {
   };
   const offerRoom = async () => {
     const found = await roomToJoin(chat, link);
-    if (!found) return show(UNREADABLE);
+    // Of a public room in this cluster, a current server has shown all that joining would.
+    const wasSearched =
+      chat.model?.supports(Feature.FULL_SEARCH) &&
+      found?.room?.sharedHistory &&
+      !found.room.private &&
+      !found.title.includes("@");
+    if (!found || wasSearched) return show(UNREADABLE);
     const title = `#${found.title}`;
     const advice = found.room?.sharedHistory
       ? "Join it to read on."
@@ -61,6 +68,7 @@ export function openMessageLink(chat, navigation, url) {
       try {
         await follow(room);
       } catch (error) {
+        if (!room && hasCode(error, Code.BANNED)) return show(BANNED);
         const retry = button("Try again", () => go());
         // A tap on a notification often wakes a page that has yet to notice its dead connection.
         const isOffline = chat.copy?.isShown || hasCode(error, Code.DISCONNECTED);

@@ -1,5 +1,6 @@
 // A message in a list, which leads to its place in the conversation.
 
+import { UnjoinedRoom } from "../../model/preview.js";
 import { headsFor, labelsIn } from "../../text/alert-labels.js";
 import { toCards } from "../../text/alerts.js";
 import { parse } from "../../text/markdown.js";
@@ -27,6 +28,13 @@ function badgesElement({ names, urgency, opening, labels }) {
   return nodes.length > 0 && h("span", { class: "text" }, ...nodes);
 }
 
+/** Labels a room in which the user cannot simply write. @param {Conversation} conversation */
+function accessOf(conversation) {
+  if (conversation instanceof UnjoinedRoom)
+    return conversation.isArchived ? "archived" : "not joined";
+  return conversation.room?.archived ? "archived" : "";
+}
+
 /**
  * @param {Model} model
  * @param {Conversation} conversation
@@ -38,6 +46,7 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
   key: message.key,
   names: namesOf(model, conversation, message),
   place: conversation.isPersonal ? `with ${conversation.title}` : conversation.title,
+  access: accessOf(conversation),
   atMs: message.atMs,
   delay: delayInWords(message),
   urgency: urgencyOf(conversation, message).word,
@@ -50,12 +59,13 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
 
 /** @param {ReturnType<typeof resultProps>} props */
 export function resultItem(props) {
-  const { key, names, place, atMs, delay, isCurrent, pieces, click } = props;
+  const { key, names, place, access, atMs, delay, isCurrent, pieces, click } = props;
   const head = h(
     "span",
     { class: "head" },
     personName(names),
     foreign(place, "faint"),
+    access && h("span", { class: "tag" }, access),
     delay && h("span", { class: "tag delay" }, delay),
     time(atMs, "date"),
   );

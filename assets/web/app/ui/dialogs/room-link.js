@@ -1,6 +1,8 @@
-// Offers to join a room that a text names. Servers list no private room to outsiders, so such a
-// room gets the same answer as one that does not exist.
+// Offers to join or read a room that a text names. Servers list no private room to outsiders, so
+// such a room gets the same answer as one that does not exist.
 
+import { roomKey } from "../../model/conversation.js";
+import { Feature } from "../../protocol/codes.js";
 import { fill, h } from "../dom.js";
 import { button, counted, foreign } from "../widgets.js";
 import { openDialog } from "./dialog.js";
@@ -23,7 +25,13 @@ export async function offerRoom(chat, navigation, name) {
         state,
         "No room of this name is open to you. If it is private, ask a member to invite you.",
       );
-    const { topic, members, archived } = found.room;
+    const { topic, members, archived, sharedHistory } = found.room;
+    const mayRead = sharedHistory && chat.model?.supports(Feature.FULL_SEARCH);
+    const read = () => {
+      dialog.close();
+      navigation.open(roomKey(found.id));
+    };
+    if (archived && mayRead) return dialog.element.open && read();
     if (archived) return fill(state, "This room is archived. Its owners can reopen it.");
     const join = () =>
       dialog.finish(
@@ -40,6 +48,7 @@ export async function offerRoom(chat, navigation, name) {
         "div",
         { class: "buttons" },
         button("Cancel", dialog.close),
+        mayRead && button("Read without joining", read),
         button("Join", join, { class: "button primary" }),
       ),
     );

@@ -1,4 +1,4 @@
-// Searches all conversations. It opens as it was left.
+// Searches all conversations and public rooms. It opens as it was left.
 
 import { Search } from "../../model/search.js";
 import { h, touch } from "../dom.js";
@@ -11,18 +11,21 @@ import { moveInResults, resultItem, resultProps } from "./results.js";
 /** @import { Model } from "../../model/model.js" */
 /** @import { Navigation } from "../navigation.js" */
 
-const HINT = 'Narrow it down with "exact words", from:bob, in:#ops, after:2h or before:2026-12-24.';
+const HINT =
+  'Narrow it down with "exact words", word:INC-42 for a whole word, from:bob, in:#ops, after:2h ' +
+  "or before:2026-12-24. Exclude with -from:bob or -in:#alerts.";
 
 /** @type {WeakMap<Model, {search: Search, scrollTop: number, visited: string}>} */
 const byLogin = new WeakMap();
 
 /** @param {Search} search */
-function summaryOf({ state, results, isLocal }) {
+function summaryOf({ state, results, isLocal, isJoinedOnly }) {
   if (state === "none") return HINT;
   if (state === "running") return "Searching…";
   const more = state === "more" ? " These are the newest; add words or before: for others." : "";
   const local = isLocal ? " Only the messages saved in this browser were searched." : "";
-  return `${counted(results.length, "message")} found.${more}${local}`;
+  const joined = isJoinedOnly ? " This server cannot search rooms that you have not joined." : "";
+  return `${counted(results.length, "message")} found.${more}${local}${joined}`;
 }
 
 /**
@@ -55,9 +58,24 @@ export function showSearch(chat, navigation, query = "") {
     kept.visited = "";
     void dialog.attempt(() => search.run(input.value));
   };
+  /** @type {(name: "wholeWords" | "hideBots", label: string) => HTMLElement} */
+  const option = (name, label) => {
+    const change = () => {
+      search[name] = box.checked;
+      if (input.value.trim()) run();
+    };
+    const box = h("input", { type: "checkbox", name: label, checked: search[name], change });
+    return h("label", { class: "check" }, box, label);
+  };
+  const options = h(
+    "div",
+    { class: "search-options" },
+    option("wholeWords", "Whole words"),
+    option("hideBots", "Hide bots"),
+  );
   const dialog = openDialog(
     "Search",
-    [form(run, input, submit("Search")), summary, list],
+    [form(run, input, submit("Search"), options), summary, list],
     "tall search",
   );
   dialog.element.addEventListener("keydown", (event) => moveInResults(list, input, event));

@@ -1,8 +1,8 @@
-// Goes to a conversation, joins or makes a room, or begins to write to somebody.
+// Goes to a conversation, joins, reads or makes a room, or begins to write to somebody.
 
 import { awayUntil } from "../../model/away.js";
 import { userKey } from "../../protocol/bytes.js";
-import { Code, hasCode } from "../../protocol/codes.js";
+import { Code, Feature, hasCode } from "../../protocol/codes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, GROUP_RANK, isExact, isScattered, rank } from "../../text/names.js";
 import { h, isComposing } from "../dom.js";
@@ -38,13 +38,17 @@ const TOPIC_RANK = 1;
 const NEW_ROOM = { title: "New room…", about: "", open: async () => undefined };
 const LINK = { ...NEW_ROOM, title: "Go to this message" };
 
+/** @param {(string | false | undefined)[]} parts */
+const inLine = (...parts) => parts.filter(Boolean).join(" · ");
+
 /**
  * @param {Chat} chat
  * @param {Model} model
- * @param {Info[]} rooms Those that the user may join.
+ * @param {Info[]} rooms Those that the user may join or read.
+ * @param {boolean} isReading Rooms open without being joined.
  * @returns {Choice[]}
  */
-function allChoices(chat, model, rooms) {
+function allChoices(chat, model, rooms, isReading) {
   const { online, byKey, active } = model.people;
   const own = [...model.conversations.values()].sort(
     (a, b) => b.alerts - a.alerts || b.lastAtMs - a.lastAtMs,
@@ -56,7 +60,9 @@ function allChoices(chat, model, rooms) {
       return {
         title: name,
         group: isGroup ? fullTitle(model, conversation) : undefined,
-        about: room?.topic ?? (awayUntil(person) || person?.away) ?? "",
+        about: room
+          ? inLine(room.archived && "Archived", room.topic)
+          : ((awayUntil(person) || person?.away) ?? ""),
         fullName: person?.fullName,
         topic: room?.topic,
         isOnline: online.has(userKey(other)),
@@ -66,10 +72,11 @@ function allChoices(chat, model, rooms) {
     ...rooms
       .filter(({ id }) => !model.conversations.has(roomKey(id)))
       .map(({ id, title, room }) => {
-        const about = [`Join · ${counted(room?.members ?? 0, "member")}`, room?.topic]
-          .filter(Boolean)
-          .join(" · ");
-        return { title: `#${title}`, about, topic: room?.topic, open: () => chat.join(id) };
+        const { archived, members = 0, topic } = room ?? {};
+        const action = archived ? "Archived" : isReading ? "Read" : "Join";
+        const about = inLine(action, counted(members, "member"), topic);
+        const open = async () => (archived || isReading ? roomKey(id) : chat.join(id));
+        return { title: `#${title}`, about, topic, open };
       }),
     ...active.flatMap(({ user, name, fullName, away }) => {
       if (!user || model.conversations.has(directKey(user))) return [];
@@ -86,14 +93,15 @@ function allChoices(chat, model, rooms) {
 }
 
 /**
- * Asks for the rooms that the user may join. Without a server there are none, which is no error.
+ * Asks for the rooms that the user may join or read. Without a server there are none, which is no
+ * error.
  * @param {Chat} chat
  * @param {string} name
  */
 async function findRooms({ client }, name) {
   try {
     const { roomList } = await client.request({ rooms: { search: name.toLowerCase() } });
-    return roomList?.rooms.filter(({ room }) => !room?.archived) ?? [];
+    return roomList?.rooms ?? [];
   } catch (error) {
     if (hasCode(error, Code.DISCONNECTED)) return [];
     throw error;
@@ -161,7 +169,23 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   };
   const group = iconButton("people", "", newGroup, "New group…");
   group.classList.add("new-group");
-  const dialog = openDialog("Find a room or person", [input, group, list], "tall");
+  const reading = h("input", {
+    type: "checkbox",
+    name: "read",
+    change: () => {
+      input.focus();
+      draw();
+    },
+  });
+  const mayRead = model.supports(Feature.FULL_SEARCH);
+  const options = h(
+    "div",
+    { class: "switcher-options" },
+    group,
+    mayRead && h("label", { class: "check" }, reading, "Read without joining"),
+  );
+  const dialog = openDialog("Find a room or person", [input, options, list], "tall");
+  const all = () => allChoices(chat, model, rooms, reading.checked);
   /** @type {Info[]} */
   let rooms = [];
   /** @type {Choice[]} */
@@ -208,7 +232,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
     return found?.user && model.direct(found.user, found.name).key;
   };
   const draw = () => {
-    const byTitle = new Map(allChoices(chat, model, rooms).map((choice) => [choice.title, choice]));
+    const byTitle = new Map(all().map((choice) => [choice.title, choice]));
     choices = [...offered.values()]
       .sort((a, b) => Number(!b.isStranger) - Number(!a.isStranger))
       .flatMap(({ title }) => byTitle.get(title) ?? [])
@@ -226,8 +250,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   };
   /** Only typing adds choices, and none moves, so no message changes what Enter opens. */
   const offer = () => {
-    for (const choice of allChoices(chat, model, rooms))
-      if (!offered.has(choice.title)) offered.set(choice.title, choice);
+    for (const choice of all()) if (!offered.has(choice.title)) offered.set(choice.title, choice);
     draw();
   };
   const onInput = () => {
