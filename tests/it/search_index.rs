@@ -120,8 +120,18 @@ fn the_index_gives_way_to_messages_on_a_full_disk() {
         cluster.log(1).contains("the search index cannot grow").then_some(())
     });
     assert!(!index.exists());
+    wait_until(SOON, "the status says why", || {
+        let status = &cluster.status()[0].json["search_index"];
+        let is_behind = status["unindexed_messages"].as_u64() > Some(0);
+        (is_behind && status["obstacle"] == "the disk is nearly full").then_some(())
+    });
     finds_at_once(&alice, &["quetzal"], &["the quetzal flies"]);
     fs::remove_file(data.join("other")).unwrap();
     alice.send("alice", &["there is space again"]);
     wait_for_file_with(&index, "quetzal");
+    wait_until(SOON, "the status shows a complete index", || {
+        let status = &cluster.status()[0].json["search_index"];
+        let is_complete = status["unindexed_messages"] == 0 && status["obstacle"].is_null();
+        (is_complete && status["bytes"].as_u64() > Some(0)).then_some(())
+    });
 }

@@ -5,7 +5,7 @@ use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
 use super::standstill::Standstill;
-use super::{NodeReport, gateways, paging, push, shards, space, summary, upgrade};
+use super::{NodeReport, gateways, paging, push, search, shards, space, summary, upgrade};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -181,6 +181,7 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "reasons": reasons.map(codes),
         "resident_bytes": s.map(|s| s.resident_bytes).filter(|bytes| *bytes > 0),
         "rtt_seconds": row.round_trip.map(|rtt| rtt.as_secs_f64()),
+        "search_index": s.and_then(|s| s.search_index.as_ref()).map(search::document),
         "seen_seconds": row.status.as_ref().map(|_| row.age.as_secs_f64()),
         "sessions": s.map(|s| s.sessions),
         "shards": s.and_then(|s| s.shards.as_ref()).map(shards::node_document),

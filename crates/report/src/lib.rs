@@ -21,6 +21,7 @@ mod node_report;
 pub mod paging;
 pub mod push;
 pub mod reason;
+mod search;
 pub mod shards;
 pub mod shell;
 pub mod space;

@@ -52,6 +52,8 @@ pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
             printable(&status.old_data.join(", "))
         ));
     }
+    let indexes = rows.iter().filter_map(|row| Some((row, row.fresh()?.search_index.as_ref()?)));
+    lines.extend(indexes.filter_map(|(row, index)| super::search::line(&row.name(), index)));
     lines
 }
 

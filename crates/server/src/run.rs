@@ -24,7 +24,10 @@ use super::push::{self, Pusher};
 use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
-use super::search::{Searches, indexer};
+use super::search::{
+    Searches,
+    indexer::{self, Indexer},
+};
 use super::session::SessionContext;
 use super::session::queries::Queries;
 use super::session::services::SessionServices;
@@ -460,6 +463,7 @@ impl Supervisor {
         let history =
             History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone())
                 .with_search_index(SearchIndex::new(config.local_dir()));
+        let indexer = Indexer::new(history.clone(), server.state.clone());
         let shards = Arc::new(Shards::new(server.clone(), config.shards.clone()));
         let audit = Arc::new(Audit::new(config.data.join(audit::DIRECTORY), config.audit_days));
         let passwords = Arc::new(hash_queue);
@@ -493,6 +497,7 @@ impl Supervisor {
             counts: Arc::clone(&counts),
             commit_progress: CommitProgress::default(),
             gaps: Default::default(),
+            search_index: indexer.status(),
             last_backup: LastBackup::load(config.local_dir(), config.node_id),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),
@@ -606,7 +611,7 @@ impl Supervisor {
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
         tasks.spawn(server.until_stop(watchers::marks(server.clone(), history.clone(), markers)));
         tasks.spawn(retention::run(server.clone(), history.clone()));
-        tasks.spawn(indexer::run(server.clone(), history.clone()));
+        tasks.spawn(indexer::run(server.clone(), indexer));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
         tasks.spawn(repair::run(server.clone(), history.clone()));
         push::start(&server, history.clone(), pusher, &tasks);

@@ -154,6 +154,9 @@ fn record_status(s: &Status) {
     record_peers(s);
     record_links(s);
     record_space(s);
+    let index = s.search_index.clone().unwrap_or_default();
+    gauge!("rustchat_search_index_bytes").set(float(index.bytes));
+    gauge!("rustchat_search_unindexed_messages").set(float(index.unindexed));
     record_shards(s);
     raise_counter("rustchat_raft_leader_changes_seen_total", None, s.elections.changes);
     raise_counter("rustchat_raft_elections_won_total", None, s.elections.won);
@@ -397,6 +400,8 @@ fn describe_gauges() {
         ("rustchat_files_max_bytes", "The cluster's limit for that size; 0: none"),
         ("rustchat_retention_max_age_seconds", "How long the cluster keeps messages; 0: for ever"),
         ("rustchat_retention_lag_seconds", "How long expired text has waited for removal here"),
+        ("rustchat_search_index_bytes", "Size of the files of this server's search index"),
+        ("rustchat_search_unindexed_messages", "Messages that its search index lacks"),
         ("rustchat_quota_bytes", "The default quota of a user; 0: none"),
         ("rustchat_quota_users_near_limit", "Users who have nearly used up their quota"),
         ("rustchat_sessions", "Clients that are logged in here"),

@@ -8,8 +8,10 @@ use rustchat_chat::ids::{ConversationId, LogIndex, SeqRange};
 use rustchat_os::background;
 use rustchat_store::StoreError;
 use rustchat_store::search_index::{Epoch, FlushError, SearchIndex, SeqSets};
+use rustchat_wire::status::SearchIndexStatus;
 use std::ops::Bound;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 /// The time between two passes over the conversations. A search reads the messages of that time
@@ -48,15 +50,18 @@ pub(crate) struct Indexer {
     retry_at: Instant,
     /// The full buffer could not be written.
     is_blocked: bool,
-    has_warned: bool,
+    /// Why the last write of the buffer failed.
+    obstacle: Option<Obstacle>,
     was_damaged: bool,
     /// The log index and the epoch at the start of the last pass.
     passed: Option<(LogIndex, Epoch)>,
+    /// The messages that the current pass has yet to index.
+    remaining: u64,
+    status: watch::Sender<Option<SearchIndexStatus>>,
 }
 
 /// Runs until the server stops.
-pub(crate) async fn run(server: ServerHandle, history: History) {
-    let indexer = Indexer::new(history, server.state.clone());
+pub(crate) async fn run(server: ServerHandle, indexer: Indexer) {
     if let Err(error) = background::run("search-index", server.until_stop(indexer.run())).await {
         tracing::error!(%error, "the search index is not updated any more: searches are slower");
     }
@@ -70,10 +75,24 @@ impl Indexer {
             unreadable: SeqSets::default(),
             retry_at: Instant::now() + RETRY_INTERVAL,
             is_blocked: false,
-            has_warned: false,
+            obstacle: None,
             was_damaged: false,
             passed: None,
+            remaining: 0,
+            status: watch::Sender::new(None),
         }
+    }
+
+    pub(crate) fn status(&self) -> watch::Receiver<Option<SearchIndexStatus>> {
+        self.status.subscribe()
+    }
+
+    fn publish(&self) {
+        self.status.send_replace(Some(SearchIndexStatus {
+            bytes: self.index().bytes(),
+            unindexed: self.remaining,
+            obstacle: self.obstacle.as_ref().map(Obstacle::to_string).unwrap_or_default(),
+        }));
     }
 
     fn index(&self) -> &SearchIndex {
@@ -108,15 +127,28 @@ impl Indexer {
         if self.passed.replace(start) == Some(start) {
             return Ok(());
         }
+        let missing = self.all_missing();
+        self.remaining = missing.iter().map(|(_, seqs)| seqs.count()).sum();
+        self.publish();
+        for (id, seqs) in missing {
+            // The list is incomplete after a scrub has cleared the index.
+            if self.index().epoch() != start.1 {
+                break;
+            }
+            self.add(id, seqs).await?;
+        }
+        Ok(())
+    }
+
+    fn all_missing(&self) -> Vec<(ConversationId, SeqRange)> {
+        let mut missing = Vec::new();
         let mut after = Bound::Unbounded;
         loop {
             let ids = self.state.read(|r| r.state.conversation_ids(after, LISTED));
-            let Some(last) = ids.last() else { return Ok(()) };
+            let Some(last) = ids.last() else { return missing };
             after = Bound::Excluded(*last);
             for id in ids {
-                for seqs in self.missing(id) {
-                    self.add(id, seqs).await?;
-                }
+                missing.extend(self.missing(id).into_iter().map(|seqs| (id, seqs)));
             }
         }
     }
@@ -171,6 +203,9 @@ impl Indexer {
             })
             .await;
             let Some(rest) = rest? else { return Ok(()) };
+            self.remaining =
+                self.remaining.saturating_sub(seqs.count().saturating_sub(rest.count()));
+            self.publish();
             seqs = rest;
             if self.applied() == applied {
                 // An embedded store may never make this task wait, but a shutdown has to end it.
@@ -215,20 +250,23 @@ impl Indexer {
     /// Writes the buffer if it is full. Returns whether it takes more messages.
     fn make_room(&mut self) -> bool {
         if !self.index().is_full() {
+            self.obstacle = None;
             return true;
         }
         if self.is_blocked {
             return false;
         }
         let Err(obstacle) = self.flush() else {
-            self.has_warned = false;
+            self.obstacle = None;
             return true;
         };
         // Only a write is too costly to try again in each pass.
         self.is_blocked = matches!(obstacle, Obstacle::Flush(FlushError::Io(_)));
-        if !std::mem::replace(&mut self.has_warned, true) {
+        if self.obstacle.is_none() {
             tracing::warn!(%obstacle, "the search index cannot grow: searches are slower");
         }
+        self.obstacle = Some(obstacle);
+        self.publish();
         false
     }
 

@@ -35,7 +35,7 @@ use rustchat_report::reason::Reason;
 use rustchat_store::disk::{Disk, DiskSpace};
 use rustchat_wire::code::Role;
 use rustchat_wire::message::{Reply, Where};
-use rustchat_wire::status::{FailingHost, Load, PagingGap, PushStatus, Status};
+use rustchat_wire::status::{FailingHost, Load, PagingGap, PushStatus, SearchIndexStatus, Status};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -65,6 +65,7 @@ pub(crate) struct StatusReporter {
     pub reload_failed: watch::Receiver<bool>,
     pub push: Arc<Pusher>,
     pub gaps: GapCache,
+    pub search_index: watch::Receiver<Option<SearchIndexStatus>>,
 }
 
 impl StatusReporter {
@@ -178,6 +179,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         web_urls: reporter.web_urls.own(),
         gateways: reporter.gateways.statuses(),
         push: Some(push(reporter)),
+        search_index: reporter.search_index.borrow().clone(),
     }
 }
 

@@ -68,6 +68,7 @@ conversion!(struct Status = pb::Status {
     gateways: _,
     last_backup: _,
     push: _,
+    search_index: _,
 } except { links: Vec::new() });
 
 /// Protobuf has some fields in a nested message, which lists the links a second time.

@@ -8,8 +8,8 @@ use crate::code::{
 };
 use crate::status::{
     BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, HolderView,
-    LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus, ShardStatus,
-    SpaceStatus, Status, Undelivered,
+    LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus, SearchIndexStatus,
+    ShardStatus, SpaceStatus, Status, Undelivered,
 };
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -246,6 +246,11 @@ pub(super) fn status(rng: &mut StdRng) -> Status {
         web_urls: list(rng, 0, text),
         gateways: list(rng, 0, gateway),
         push: some(rng, push),
+        search_index: some(rng, |rng| SearchIndexStatus {
+            bytes: rng.random(),
+            unindexed: rng.random(),
+            obstacle: text(rng),
+        }),
         last_backup: some(rng, |rng| BackupNote { at_ms: number(rng), node_id: node_id(rng) }),
     }
 }

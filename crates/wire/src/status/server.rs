@@ -4,6 +4,7 @@ use super::consensus::{Elections, Event, MemberView, PeerView};
 use super::gateways::GatewayStatus;
 use super::links::LinkView;
 use super::push::PushStatus;
+use super::search::SearchIndexStatus;
 use super::shards::ShardStatus;
 use super::space::SpaceStatus;
 use crate::address::ServerAddress;
@@ -118,6 +119,8 @@ pub struct Status {
     pub last_backup: Option<BackupNote>,
     /// `None` from versions without push, and while the server waits for its database.
     pub push: Option<PushStatus>,
+    /// `None` from versions without one, and in the first second after a start.
+    pub search_index: Option<SearchIndexStatus>,
 }
 
 /// A server's load and resource use.
