@@ -2,18 +2,15 @@
 
 import itertools
 import random
-import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from .model import BASELINE, Measurement, Plan, Result
-from .processes import Child, Scope
+from .processes import Child, Scope, wait_until_idle
 from .rustchat import Cluster
 
-# The servers count as idle when together they use less than this part of a core.
-IDLE_LOAD = 0.1
 # They take longer than a backup, so that its end is measured too.
 PROBE_MESSAGES = 8000
 # The best of these counts. A disk can stall for half a minute after many writes, and a slow quiet
@@ -39,7 +36,7 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
         return sending.report()
 
     def probe_quiet() -> Any:
-        wait_until_idle(cluster)
+        wait_until_idle(cluster.servers.values())
         return min((probe() for _ in range(QUIET_PROBES)), key=lambda report: report["p99_ms"])
 
     def result(row: str, report: Any, quiet: Any) -> Result:
@@ -65,7 +62,7 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
         "scrub": lambda: cluster.command("retention", "scrub", "--admin", leader),
     }.items():
         yield result(row, probe(work), quiet)
-        wait_until_idle(cluster)
+        wait_until_idle(cluster.servers.values())
 
     cluster.add_fourth()
     moving = probe()
@@ -74,14 +71,3 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
     quiet = probe_quiet()
     yield result("quiet, four servers", quiet, quiet)
     yield result("move, which ended early" if ended_early else "move", moving, quiet)
-
-
-def wait_until_idle(cluster: Cluster) -> None:
-    def used_s() -> float:
-        return sum(server.processor_s() for server in cluster.servers.values())
-
-    while True:
-        before_s = used_s()
-        time.sleep(0.5)
-        if used_s() - before_s < 0.5 * IDLE_LOAD:
-            return

@@ -24,6 +24,7 @@ from . import (
     rooms,
     sites,
 )
+from .history.jobs import JOBS as HISTORY_JOBS
 from .model import Measurement, Plan
 from .options import USAGE, parse
 from .processes import STOP_SIGNALS, Failed, Missing, scope
@@ -46,6 +47,7 @@ JOBS: dict[str, Callable[[Plan], Iterable[Measurement]]] = {
     "background": background.job,
     "memory": clients.memory_job,
     "mongodb": mongodb.job,
+    **HISTORY_JOBS,
     "reconnect": clients.reconnect_job,
     "elections": elections.job,
 }

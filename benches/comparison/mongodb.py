@@ -1,15 +1,22 @@
 """A stream with the MongoDB store, beside the same writes by the driver alone."""
 
-import socket
-from collections.abc import Iterator
+import tempfile
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from .model import Measurement, Plan, Result
-from .processes import Missing, Scope, free_ports, need, wait_until
+from .processes import Child, Missing, Scope, Word, free_ports, need, wait_until
 from .rustchat import bench
 
 ROW = "stream, 100 bytes"
+
+
+class Database(NamedTuple):
+    uri: str
+    process: Child
+    directory: Path
 
 
 def job(plan: Plan) -> Iterator[Measurement]:
@@ -20,28 +27,23 @@ def job(plan: Plan) -> Iterator[Measurement]:
 
 
 def with_rustchat(program: Path, count: int, scope: Scope) -> Iterator[Result]:
-    report = bench(scope, program, "stream", "--messages", count, "--store", serve(scope))
+    report = bench(scope, program, "stream", "--messages", count, "--store", serve(scope).uri)
     yield Result("mongodb", ROW, report)
 
 
 def with_driver(program: Path | None, count: int, scope: Scope) -> Iterator[Result]:
-    uri = serve(scope)
+    uri = serve(scope).uri
     if not program:
         raise Missing("give --mongo-bench the program of `cargo bench --bench mongo --no-run`")
     yield Result("mongodb", ROW, scope.start(program, "--uri", uri, "--messages", count).report())
 
 
-def serve(scope: Scope) -> str:
-    """Starts a standalone server, and returns its URI."""
+def serve(scope: Scope, *options: Word, on: Sequence[Word] = ()) -> Database:
+    """Starts a standalone server. `on` is the prefix that runs a command on its machine."""
     need("mongod", "put it in PATH: https://www.mongodb.com/docs/manual/installation/")
     [port] = free_ports(1)
-    data = scope.directory / "mongodb"
-    data.mkdir()
-    options = ["--bind_ip=127.0.0.1", f"--port={port}", f"--dbpath={data}", "--nounixsocket"]
-
-    def listens() -> bool:
-        with socket.socket() as attempt:
-            return attempt.connect_ex(("127.0.0.1", port)) == 0
-
-    wait_until(listens, scope.start("mongod", *options, talks=False))
-    return f"mongodb://127.0.0.1:{port}"
+    data = Path(tempfile.mkdtemp(prefix="mongodb-", dir=scope.directory))
+    options += ("--bind_ip=127.0.0.1", f"--port={port}", f"--dbpath={data}", "--nounixsocket")
+    process = scope.start(*on, "mongod", *options, talks=False)
+    wait_until(lambda: b"Waiting for connections" in process.log.read_bytes(), process)
+    return Database(f"mongodb://127.0.0.1:{port}", process, data)

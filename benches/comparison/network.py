@@ -7,6 +7,7 @@ no route leads out of them.
 import itertools
 import json
 import sys
+from pathlib import Path
 
 from . import relay
 from .processes import Failed, Missing, Scope, Word, need
@@ -24,6 +25,9 @@ DESK_ROUND_TRIP_MS = 2
 PHONE_BUFFER = "1s"
 # The same for a server's throttled uplink.
 UPLINK_BUFFER = "200ms"
+# In /proc/net/dev.
+RECEIVED_BYTES_COLUMN = 0
+SENT_BYTES_COLUMN = 8
 
 
 class Loopback:
@@ -135,9 +139,14 @@ class Network:
         return int(queues[0]["bytes"])
 
     def sent_bytes(self, machine: int) -> int:
-        command = "ip", "-json", "-stats", "link", "show", "cable"
-        devices = self.scope.start(*inside(self.machines[machine]), *command).report()
-        return int(devices[0]["stats64"]["tx"]["bytes"])
+        return self.cable_counters(machine)[SENT_BYTES_COLUMN]
+
+    def received_bytes(self, machine: int) -> int:
+        return self.cable_counters(machine)[RECEIVED_BYTES_COLUMN]
+
+    def cable_counters(self, machine: int) -> list[int]:
+        devices = Path(f"/proc/{self.machines[machine]}/net/dev").read_text()
+        return [int(number) for number in devices.partition("cable:")[2].splitlines()[0].split()]
 
     def tc(self, pid: int, command: str) -> str:
         need("tc", "install iproute2")

@@ -82,8 +82,8 @@ def parse(jobs: Collection[str], gray_jobs: Collection[str]) -> argparse.Namespa
         metavar="JOB,…",
         type=partial(job_names, jobs, gray_jobs),
         help=f"of {', '.join(jobs)}, or {GRAY} for all gray failures; "
-        "by default all except elections, but reconnect, and the baseline's background work and "
-        "room at 20 messages a second, only in the first round",
+        "by default all except elections, but reconnect, the history jobs, and the baseline's "
+        "background work and room at 20 messages a second, only in the first round",
     )
     add(
         "--peers",
@@ -106,7 +106,9 @@ def parse(jobs: Collection[str], gray_jobs: Collection[str]) -> argparse.Namespa
 
 
 def add_network(parser: Parser) -> None:
-    add = parser.add_argument_group("the jobs sites, cable, phone and elections").add_argument
+    add = parser.add_argument_group(
+        "the jobs sites, cable, phone, history and elections"
+    ).add_argument
     milliseconds = partial(up_to, 10_000)
     for flag, field, unit, kind, meaning in (
         ("--rtt", "round_trip_ms", "MS", milliseconds, "the round trip between two sites"),

@@ -1,5 +1,6 @@
 """Child processes and temporary files that never outlive their measurement."""
 
+import ctypes
 import json
 import os
 import select
@@ -9,7 +10,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -37,11 +38,6 @@ def free_ports(count: int) -> list[int]:
             bound.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)
         ]
         return [each.getsockname()[1] for each in sockets]
-
-
-def stat(pid: int | str) -> list[str]:
-    """The fields of /proc/PID/stat, from the third on."""
-    return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
 
 
 def descendants(directory: Path) -> list[int]:
@@ -84,8 +80,16 @@ class Child:
         return self.process.poll() is None
 
     def processor_s(self) -> float:
-        user, system = stat(self.process.pid)[11:13]
-        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+        """CPU time of all threads, also of those that have ended. Finer than /proc's ticks."""
+        clock = ctypes.c_int()
+        if ctypes.CDLL(None).clock_getcpuclockid(self.process.pid, ctypes.byref(clock)) != 0:
+            raise self.failure()
+        return time.clock_gettime(clock.value)
+
+    def memory_mib(self, field: str) -> float:
+        """A field of /proc/PID/status: VmRSS is the resident memory, and VmHWM its peak."""
+        lines = Path(f"/proc/{self.process.pid}/status").read_text().splitlines()
+        return int(dict(line.split(":", 1) for line in lines)[field].split()[0]) / 1024
 
     def failure(self) -> Failed:
         last = self.log.read_text(errors="replace").splitlines()[-3:]
@@ -124,6 +128,11 @@ class Child:
 
     def report(self) -> Any:
         return json.loads(self.output())
+
+    def stop(self) -> None:
+        """Lets the process shut down cleanly."""
+        self.process.terminate()
+        self.process.wait()
 
     def kill(self) -> None:
         self.process.kill()
@@ -188,3 +197,16 @@ def wait_until(done: Callable[[], object], *servers: Child) -> None:
             if not server.running():
                 raise server.failure()
         time.sleep(0.1)
+
+
+def wait_until_idle(servers: Collection[Child], load: float = 0.1) -> None:
+    """Waits until the servers together use less than this share of one core."""
+
+    def used_s() -> float:
+        return sum(server.processor_s() for server in servers)
+
+    while True:
+        before_s = used_s()
+        time.sleep(0.5)
+        if used_s() - before_s < 0.5 * load:
+            return

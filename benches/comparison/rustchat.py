@@ -22,13 +22,20 @@ class Cluster:
     """Three servers with TLS. The page has port 443, so it needs a machine for each."""
 
     def __init__(
-        self, scope: Scope, program: Path, network: Machines = LOOPBACK, with_page: bool = False
+        self,
+        scope: Scope,
+        program: Path,
+        network: Machines = LOOPBACK,
+        with_page: bool = False,
+        stores: dict[int, str] | None = None,
     ) -> None:
         scope.hide_home()
         self.scope = scope
         self.program = program
         self.network = network
         self.with_page = with_page
+        # The database URL of each server that does not use the embedded store.
+        self.stores = stores or {}
         self.is_registered = False
         free = free_ports(12)
         # Client, peer and admin port, also for a fourth server.
@@ -61,18 +68,23 @@ class Cluster:
     def command(self, *words: Word, machine: int = DESK) -> Child:
         return self.scope.start(*self.network.on(machine), self.program, *words)
 
+    def data(self, node: int) -> Path:
+        return self.scope.directory / f"server-{node}"
+
     def serve(self, node: int, *options: Word) -> Child:
-        data = self.scope.directory / f"server-{node}"
+        options += ("--data", self.data(node))
+        if node in self.stores:
+            options += ("--store", self.stores[node])
         if self.with_page:
             options += ("--web", f"{self.network.host(node)}:443")
-        return self.command("serve", "--node", node, "--data", data, *options, machine=node)
+        return self.command("serve", "--node", node, *options, machine=node)
 
     def client(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
         words += ("--server", self.address(node), "--fingerprint", self.fingerprint)
         return self.command(*words, machine=machine)
 
-    def user(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
-        words += ("--user", USER, "--password-file", self.password)
+    def user(self, *words: Word, name: str = USER, node: int = NEAR, machine: int = DESK) -> Child:
+        words += ("--user", name, "--password-file", self.password)
         return self.client(*words, node=node, machine=machine)
 
     def sender(

@@ -157,6 +157,71 @@ TABLES = {
         ],
         "Three databases on one standalone server.",
     ),
+    "returning": Table(
+        "A long history: returning clients",
+        [
+            Column("runs", "wait_s", summary=len),
+            Column("wait", "wait_s", "s", ratio=True),
+            Column("received until shown", "shown_kb", "KB"),
+            Column("received in total", "total_kb", "KB", ratio=True),
+        ],
+        "The wait ends when the newest message is shown. The total includes what the client then "
+        "loads in the background. Bytes include all packet headers.",
+    ),
+    "search": Table(
+        "A long history: search",
+        [
+            Column("searches", "cpu_ms", summary=len),
+            Column("results", "results"),
+            Column("CPU time", "cpu_ms", "ms", ratio=True),
+            Column("highest", "cpu_ms", "ms", summary=max),
+        ],
+        "CPU time is that of all servers and their databases, minus their idle load. "
+        "SQLite runs inside the benchmark's process, and checks no permissions.",
+    ),
+    "searches": Table(
+        "A long history: ten searches at once on one server",
+        [
+            Column("answered", "answered", summary=min),
+            Column("until the last has ended", "wait_s", "s", ratio=True),
+        ],
+        "",
+    ),
+    "index": Table(
+        "A long history: the search index",
+        [
+            Column("size", "index_mb", "MB", ratio=True),
+            Column("build time", "build_s", "s", ratio=True),
+            Column("CPU time", "build_cpu_s", "s"),
+        ],
+        "rustchat's build includes a restart of the server.",
+    ),
+    "load": Table(
+        "Sizing: CPU time and traffic",
+        [
+            Column("server CPU", "server_cpu_ms", "ms", ratio=True),
+            Column("mongod CPU", "mongod_cpu_ms", "ms"),
+            Column("traffic between servers", "traffic_bytes", "bytes", ratio=True),
+        ],
+        "CPU time is that of the busiest machine, and traffic is the sum for the cluster. The "
+        "figures for a message do not include the idle load.",
+    ),
+    "ram": Table(
+        "Sizing: RAM",
+        [Column("server", "server_mib", "MiB", ratio=True), Column("mongod", "mongod_mib", "MiB")],
+        "The highest resident memory among the three machines.",
+    ),
+    "disk": Table(
+        "Sizing: disk space",
+        [
+            Column("text", "text_mb", "MB"),
+            Column("store", "store_mb", "MB", ratio=True),
+            Column("MongoDB's journal", "journal_mb", "MB"),
+            Column("backup", "backup_mb", "MB"),
+            Column("compressed backup", "compressed_mb", "MB"),
+        ],
+        "The store is the largest of the three, with its Raft log and without the search index.",
+    ),
 }
 
 

@@ -1,0 +1,1 @@
+"""A company with a long history: returning clients, search and sizing. Start at `jobs`."""
