@@ -76,9 +76,9 @@ async function look({ loadOutbox }) {
     dialog: dialog?.ariaLabel,
     isBusy: isPending || window.pending > 0 || Boolean(dialog?.ariaBusy),
     inputs,
-    fields: [...(dialog?.querySelectorAll("input, .person-chip") ?? inputs)].map(
-      (field) => field.value ?? field.textContent,
-    ),
+    fields: [
+      ...(dialog?.querySelectorAll("input:not([type=checkbox]), .person-chip") ?? inputs),
+    ].map((field) => field.value ?? field.textContent),
     changes: window.changes,
   };
 }

@@ -28,6 +28,12 @@ function summaryOf({ state, results, isLocal, isJoinedOnly }) {
   return `${counted(results.length, "message")} found.${more}${local}${joined}`;
 }
 
+/** A line must not break at the hyphen of a condition. @param {{text: string}} props */
+const summaryView = ({ text }) =>
+  text
+    .split(/(\S+:\S+)/)
+    .map((part, at) => (at % 2 ? h("span", { class: "condition" }, part) : part));
+
 /**
  * @param {Chat} chat
  * @param {Navigation} navigation
@@ -93,7 +99,7 @@ export function showSearch(chat, navigation, query = "") {
       return { ...resultProps(model, conversation, message, open, pieces), isCurrent };
     });
     render(list, { items }, ({ items }) => items.map(resultItem));
-    render(summary, { text: summaryOf(search) }, ({ text }) => [text]);
+    render(summary, { text: summaryOf(search) }, summaryView);
   });
   list.scrollTop = kept.scrollTop;
   if (!query && input.autofocus) input.select();
