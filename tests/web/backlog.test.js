@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Tab } from "./support/browser.js";
+import { ONLY_CHROMIUM, Tab } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { becomes, numbered } from "./support/wait.js";
 
-test("a backlog in a direct conversation", async (t) => {
+test("a backlog in a direct conversation", ONLY_CHROMIUM, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const tab = await Tab.join(t, cluster, "alice");
   await tab.goTo("#ops");
@@ -16,14 +16,17 @@ test("a backlog in a direct conversation", async (t) => {
   const texts = numbered("line", 1000).map((text) => text + padding);
   await cluster.send("bob", "alice", ["[!urgent] the disk is full", ...texts]);
   let bytes = 0;
-  tab.page.on("websocket", (socket) =>
-    socket.on("framereceived", ({ payload }) => (bytes += payload.length)),
-  );
+  const session = await tab.page.createCDPSession();
+  await session.send("Network.enable");
+  session.on("Network.webSocketFrameReceived", ({ response }) => {
+    bytes += Buffer.byteLength(response.payloadData, "base64");
+  });
   await tab.page.goto(url);
 
   await t.test("is counted, but not downloaded", async () => {
     await becomes(() => tab.page.title(), /\(1001\)/);
-    assert.ok(bytes < 150_000, `${bytes} bytes`);
+    t.diagnostic(`${bytes} bytes received`);
+    assert.ok(0 < bytes && bytes < 150_000, `${bytes} bytes`);
   });
 
   await t.test("does not hide an urgent message", async () => {
