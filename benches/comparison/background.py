@@ -16,6 +16,8 @@ PROBE_MESSAGES = 8000
 # The best of these counts. A disk can stall for half a minute after many writes, and a slow quiet
 # run would make all work look harmless.
 QUIET_PROBES = 3
+# The search index has only letters and digits, so a search for this message reads all others.
+OLDEST = "=>"
 
 
 def job(plan: Plan) -> Iterator[Measurement]:
@@ -42,7 +44,7 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
     def result(row: str, report: Any, quiet: Any) -> Result:
         return Result("background", row, report | {"slowdown": report["p99_ms"] / quiet["p99_ms"]})
 
-    lines = ["oldest", *(random.randbytes(50).hex() for _ in range(stored - 1))]
+    lines = [OLDEST, *(random.randbytes(50).hex() for _ in range(stored - 1))]
     cluster.sender().output("\n".join(lines) + "\n")
     compacting = probe()
     quiet = probe_quiet()
@@ -57,7 +59,7 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
         return cluster.command("backup", "create", "--node", leader, "--out", next(backups))
 
     for row, work in {
-        "search": lambda: cluster.user("search", "oldest"),
+        "search": lambda: cluster.user("search", OLDEST),
         "backup": back_up,
         "scrub": lambda: cluster.command("retention", "scrub", "--admin", leader),
     }.items():
