@@ -48,6 +48,10 @@ pub(crate) enum Action {
     Rooms,
     /// Shows or hides the search.
     Search,
+    /// Turns the search's "whole words" on or off.
+    WholeWords,
+    /// Turns the search's "hide bots" on or off.
+    HideBots,
     /// Finds a conversation by a part of its name.
     Switcher,
     /// Lists the user's mentions.
@@ -110,8 +114,10 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::FirstUnread, &["alt+u", "f6"], "first unread message"),
     bind(Action::Switcher, &["ctrl+g", "alt+g"], "find a conversation by a part of its name"),
     bind(Action::Mentions, &["f9", "alt+m"], "list your mentions and replies to you"),
-    bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join them"),
+    bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join or read them"),
     bind(Action::Search, &["ctrl+s", "f3"], "search all messages; again: close"),
+    bind(Action::WholeWords, &["alt+w", "ctrl+t"], "search for whole words only, or not"),
+    bind(Action::HideBots, &["alt+h", "f10"], "hide bots in the search, or show them"),
     bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message; again: its actions"),
     bind(
         Action::Attach,
@@ -171,6 +177,8 @@ const NAMES: &[(&str, Action)] = &[
     ("mentions", Action::Mentions),
     ("rooms", Action::Rooms),
     ("search", Action::Search),
+    ("whole-words", Action::WholeWords),
+    ("hide-bots", Action::HideBots),
     ("select", Action::Select),
     ("attach", Action::Attach),
     ("view", Action::View),

@@ -117,6 +117,7 @@ impl Chat {
             .presence(presence_settings(&memory));
         let start = start
             .read_invitations(true)
+            .read_public_rooms(true)
             .report_delays(true)
             .report_details(true)
             .report_waiting(true)

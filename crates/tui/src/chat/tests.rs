@@ -25,6 +25,7 @@ mod paging;
 mod people;
 mod plain;
 mod presence;
+mod previews;
 mod reading;
 mod resolved_names;
 mod rooms;

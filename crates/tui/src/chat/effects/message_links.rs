@@ -19,8 +19,10 @@ pub(crate) enum LinkTarget {
         seq: Seq,
         is_deleted: bool,
     },
-    /// The link names a room of this name, which the user could join.
+    /// The link names a room of this name, which an old server shows only to its members.
     Room(String),
+    /// The link names a room from which the user is banned.
+    Banned,
     Missing,
 }
 
@@ -51,8 +53,18 @@ async fn find(
     if let Some(found) = first_found(answers).await? {
         return Ok(found);
     }
-    let mut rooms = client.rooms("").await?.into_iter();
-    let named = rooms.find(|info| Some(info.id) == link.conversation);
+    let Some(room) = link.conversation else { return Ok(LinkTarget::Missing) };
+    match client.preview_room(room).await {
+        Err(ClientError::Refused(Refusal::Banned)) => Ok(LinkTarget::Banned),
+        Err(ClientError::Refused(Refusal::OldServers)) => room_to_join(client, room).await,
+        // Joining would show nothing more.
+        Ok(_) | Err(ClientError::Refused(_)) => Ok(LinkTarget::Missing),
+        Err(error) => Err(error),
+    }
+}
+
+async fn room_to_join(client: &Client, room: ConversationId) -> Result<LinkTarget, ClientError> {
+    let named = client.rooms("").await?.into_iter().find(|info| info.id == room);
     let unjoined = named.filter(|info| info.room.as_ref().is_some_and(|it| !it.is_readable()));
     Ok(unjoined.map_or(LinkTarget::Missing, |info| LinkTarget::Room(info.title)))
 }
@@ -78,7 +90,10 @@ async fn look_in(client: &Client, conversation: ConversationId, message: Message
             Ok(Some(LinkTarget::Message { conversation, seq: run.first_seq, is_deleted }))
         }
         Err(ClientError::Refused(
-            Refusal::NoSuchMessage | Refusal::NoSuchConversation | Refusal::NotMember,
+            Refusal::NoSuchMessage
+            | Refusal::NoSuchConversation
+            | Refusal::NotMember
+            | Refusal::Banned,
         )) => Ok(None),
         Err(error) => Err(error),
     }

@@ -10,6 +10,7 @@ mod message_links;
 mod named_files;
 pub(super) mod notifications;
 mod outgoing;
+mod previews;
 mod programs;
 pub mod push;
 pub(super) mod requests;

@@ -3,6 +3,7 @@
 pub(crate) use super::downloads::{Draw, SaveUnsent};
 pub(crate) use super::message_links::{FollowLink, LinkTarget};
 pub(crate) use super::named_files::Named;
+pub(crate) use super::previews::{PinnedTexts, PreviewRoom};
 pub(crate) use super::push::Push;
 pub(crate) use super::rooms::{
     ChangeRoom, CreateGroup, FindMembers, Invite, RoleChange, RoomOrder,
@@ -64,7 +65,7 @@ impl Request for Create {
     }
 }
 
-/// Lists the rooms whose names contain this text.
+/// Lists the rooms whose names contain this text, including archived ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Rooms(pub String);
 

@@ -2,7 +2,7 @@
 
 use super::{list, seen_mentions};
 use crate::chat::effect::Effect;
-use crate::chat::effects::requests::Collect;
+use crate::chat::effects::requests::{Collect, PinnedTexts};
 use crate::chat::model::list::{Collection, Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::runs::body_text;
@@ -61,15 +61,25 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
         return;
     }
     if model.ready() || model.chats.details().is_some() {
-        effects
-            .push(Effect::request(Collect(of), move |model, result, _| on_list(model, of, result)));
+        effects.push(request(model, of));
     } else {
         model.overlays.close(Layer::FullScreen);
         model.show_error("No server answers, and there are none among the loaded messages");
     }
 }
 
-/// Handles the answer to [`Collect`].
+fn request(model: &Model, of: Collection) -> Effect {
+    let handler = move |model: &mut Model, result, _: &mut Vec<Effect>| on_list(model, of, result);
+    // The client knows only the pins of the rooms whose messages are pushed.
+    if let Collection::Pins(room) = of
+        && let Some(chat) = model.chats.by_id(room).filter(|chat| chat.is_preview())
+    {
+        return Effect::request(PinnedTexts { room, pins: chat.pins.to_vec() }, handler);
+    }
+    Effect::request(Collect(of), handler)
+}
+
+/// Handles the answer to [`Collect`] or [`PinnedTexts`].
 fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
     if result.is_ok() || !fill_with_loaded(model, of) {
         fill(model, of, result.map(|runs| runs.iter().filter_map(Found::in_run).collect()));

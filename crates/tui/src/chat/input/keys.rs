@@ -10,6 +10,7 @@ use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Call, call};
 use crate::chat::model::list::Collection;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
+use crate::chat::model::search::Toggle;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, ChatKey, Model, Scroll};
 use crate::chat::text::bundle;
@@ -109,6 +110,8 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Rooms => list::open_rooms(model, "", effects),
         Action::Mentions => catch_up::open_list(model, Collection::Mentions, effects),
         Action::Search => search::open(model),
+        Action::WholeWords => search::toggle(model, Toggle::WholeWords, effects),
+        Action::HideBots => search::toggle(model, Toggle::HideBots, effects),
         Action::Select => selection::start(model),
         Action::Attach => uploads::attach(model, effects),
         Action::View => {

@@ -2,10 +2,10 @@
 
 use super::events::members;
 use super::rooms::join;
-use super::{jump, navigation, queue, seen_mentions, switcher};
+use super::{jump, navigation, previews, queue, seen_mentions, switcher};
 use crate::chat::effect::Effect;
-use crate::chat::effects::requests::{Members, Rooms};
-use crate::chat::model::list::{Entry, List, ListKind, ListedMessage};
+use crate::chat::effects::requests::{Members, PreviewRoom, Rooms};
+use crate::chat::model::list::{Entry, List, ListKind, ListedMessage, is_archived, unjoined_rooms};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::{Chat, Model, Room};
 use crate::chat::text::names::rank;
@@ -51,7 +51,8 @@ pub(super) fn request_offers(model: &mut Model) -> Option<Effect> {
         model.navigation.offers = Some(Vec::new());
         Effect::request(Rooms(String::new()), |model, result, _| {
             if let Ok(rooms) = result {
-                model.navigation.offers = Some(rooms.iter().map(Entry::of_room).collect());
+                let joinable = rooms.iter().filter(|room| !is_archived(room));
+                model.navigation.offers = Some(joinable.map(Entry::of_room).collect());
             }
         })
     })
@@ -59,12 +60,15 @@ pub(super) fn request_offers(model: &mut Model) -> Option<Effect> {
 
 fn on_rooms(model: &mut Model, search: &str, result: Result<Vec<ConversationInfo>, ClientError>) {
     let is_named = |info: &&ConversationInfo| !info.room.as_ref().is_some_and(|room| room.is_group);
+    let unjoined = result.as_deref().ok().map(unjoined_rooms);
     let entries = result.map(|infos| {
         let mut rooms: Vec<_> = infos.iter().filter(is_named).map(Entry::of_room).collect();
         rooms.sort_by_cached_key(|room| Reverse(rank(search, &room.name, "")));
         rooms
     });
-    fill(model, &ListKind::Rooms(search.to_owned()), entries);
+    if let Some(list) = fill(model, &ListKind::Rooms(search.to_owned()), entries) {
+        list.unjoined = unjoined;
+    }
 }
 
 /// Handles the answer to [`Members`].
@@ -135,7 +139,10 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
             list.selected = 0;
             switcher::refill(model);
         }
-        Action::Send => choose(model, effects),
+        Action::Send => choose(model, Opening::Join, effects),
+        Action::Select if matches!(list.kind, ListKind::Rooms(_)) => {
+            choose(model, Opening::Read, effects);
+        }
         // People press these while they type a name.
         Action::Complete | Action::Attach | Action::CodeLeft | Action::CodeRight => {}
         Action::Redraw | Action::Suspend => return true,
@@ -148,11 +155,24 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
     false
 }
 
-/// Opens the selected message, conversation or room, which joins it. Without a match, the list
-/// stays open.
-fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
+/// What opening a room from the list of rooms does if the user is not in it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Opening {
+    Join,
+    Read,
+}
+
+/// Opens the selected message, conversation or room. Without a match, the list stays open.
+fn choose(model: &mut Model, opening: Opening, effects: &mut Vec<Effect>) {
     let Some(list) = model.overlays.list() else { return };
     let Some(index) = list.chosen() else { return };
+    let joins = opening == Opening::Join && matches!(list.kind, ListKind::Rooms(_));
+    if let Some(room) = list.chosen_unjoined().filter(|room| room.is_archived || !joins) {
+        let room = PreviewRoom::Id(room.id);
+        model.overlays.close(Layer::FullScreen);
+        return previews::open(model, room, None, effects)
+            .unwrap_or_else(|why| model.show_error(why));
+    }
     if let ListKind::Messages { targets, .. } = &list.kind
         && let Some(&target) = targets.get(index)
     {
@@ -170,7 +190,7 @@ fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
     let chosen = chosen.filter(|entry| !entry.name.starts_with(EVERYBODY));
     let Some(name) = chosen.map(|entry| entry.name.clone()) else { return };
     model.overlays.close(Layer::FullScreen);
-    if name.starts_with('#') {
+    if name.starts_with('#') && opening == Opening::Join {
         join(model, &name, effects);
     } else {
         let key = model.chat_for(&Recipient::Named(name));

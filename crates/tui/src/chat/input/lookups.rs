@@ -71,6 +71,9 @@ pub(super) fn on_joined(
             return model.show_error(format!("{name}: {error}"));
         }
         Err(ClientError::Refused(Refusal::NoSuchConversation)) => no_room(&name),
+        Err(ClientError::Refused(Refusal::Archived)) if is_unresolved => {
+            format!("{name} is archived and cannot be joined. /go {name} opens it for reading")
+        }
         Err(ClientError::Refused(Refusal::RoomNameTaken)) => {
             format!("{name} exists already: /join {name}")
         }

@@ -1,6 +1,6 @@
 //! Copies the link to a message, and follows such links within the chat.
 
-use super::{Outcome, jump};
+use super::{Outcome, previews};
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::effects::requests::{FollowLink, LinkTarget, WebUrl};
 use crate::chat::model::selection::end_selection;
@@ -40,7 +40,7 @@ fn on_made(model: &mut Model, link: MessageLink, page: Option<&str>, effects: &m
 pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Effect>) -> Outcome {
     end_selection(model);
     if let Some(target) = model.chats.iter().find_map(|chat| loaded(chat, link.message)) {
-        return go(model, target);
+        return go(model, target, effects);
     }
     if !model.ready() {
         return Err("No server answers now, and that message is not on this device".to_owned());
@@ -51,8 +51,8 @@ pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Eff
     others.sort_by_key(|chat| !chat.name().contains('@'));
     let others = others.iter().filter_map(|chat| chat.id).take(limits::MESSAGE_LINK_LOOKUPS);
     let request = FollowLink { link, others: others.collect() };
-    effects.push(Effect::request(request, move |model, result, _| {
-        on_followed(model, link.message, result)
+    effects.push(Effect::request(request, move |model, result, effects| {
+        on_followed(model, link.message, result, effects)
     }));
     model.navigation.followed = Some(link.message);
     model.show_info("Looking for the message…");
@@ -65,21 +65,26 @@ fn loaded(chat: &Chat, message: MessageId) -> Option<LinkTarget> {
     Some(LinkTarget::Message { conversation: chat.id?, seq, is_deleted })
 }
 
-fn on_followed(model: &mut Model, message: MessageId, result: Result<LinkTarget, ClientError>) {
+fn on_followed(
+    model: &mut Model,
+    message: MessageId,
+    result: Result<LinkTarget, ClientError>,
+    effects: &mut Vec<Effect>,
+) {
     if model.navigation.followed.take_if(|followed| *followed == message).is_none() {
         return;
     }
     model.flash = None;
     let result = result.map_err(|why| format!("Cannot look for the message: {why}"));
-    if let Err(why) = result.and_then(|target| go(model, target)) {
+    if let Err(why) = result.and_then(|target| go(model, target, effects)) {
         model.show_error(why);
     }
 }
 
-fn go(model: &mut Model, target: LinkTarget) -> Outcome {
+fn go(model: &mut Model, target: LinkTarget, effects: &mut Vec<Effect>) -> Outcome {
     match target {
         LinkTarget::Message { conversation, seq, is_deleted } => {
-            jump::to_message(model, conversation, seq)?;
+            previews::go_to_message(model, conversation, seq, effects)?;
             if is_deleted {
                 model.show_info("That message was deleted");
             }
@@ -89,6 +94,7 @@ fn go(model: &mut Model, target: LinkTarget) -> Outcome {
         LinkTarget::Room(name) => {
             Err(format!("It seems to be in #{name}. /join #{name}, then open the link again"))
         }
+        LinkTarget::Banned => Err("It seems to be in a room from which you are banned".to_owned()),
         LinkTarget::Missing => {
             Err("That message was removed, is from before you joined, or is private".to_owned())
         }

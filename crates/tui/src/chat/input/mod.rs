@@ -24,6 +24,7 @@ mod mouse;
 mod navigation;
 mod notify;
 mod presence;
+mod previews;
 mod queue;
 mod responses;
 mod rooms;

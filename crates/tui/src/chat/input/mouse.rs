@@ -1,6 +1,7 @@
-//! Optional mouse support: the wheel scrolls, and a click opens a conversation, a link or a thread.
+//! Optional mouse support: the wheel scrolls, and a click opens a conversation, a link or a thread,
+//! or switches a toggle of the search.
 
-use super::{message_actions, navigation, threads};
+use super::{message_actions, navigation, search, threads};
 use crate::chat::effect::Effect;
 use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
@@ -9,6 +10,7 @@ use crate::chat::model::{At, Model};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::help;
 use crate::chat::view::layout::{Layout, viewer_area};
+use crate::chat::view::search_toggles::toggle_at;
 use crate::chat::view::sidebar::Sidebar;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::{Position, Rect};
@@ -82,6 +84,9 @@ fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
             navigation::open(model, key);
         }
         return;
+    }
+    if let Some(toggle) = toggle_at(model, at) {
+        return search::toggle(model, toggle, effects);
     }
     let Some((layout, chat)) = Layout::of(model).zip(model.chats.current()) else { return };
     let is_covered = model.overlays.has(Layer::Search) || model.overlays.has(Layer::Choice);

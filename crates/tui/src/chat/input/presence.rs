@@ -54,7 +54,7 @@ pub(super) fn draft_length(model: &Model) -> usize {
 /// Reports that the user is writing if a key has changed the draft, rather than a search query.
 /// `before` is the length of the draft in the conversation `open` before the key, in bytes.
 pub(super) fn on_key(model: &Model, open: Option<ChatKey>, before: usize) -> Option<Effect> {
-    let chat = model.chats.current().filter(|chat| Some(chat.key) == open)?;
+    let chat = model.chats.current().filter(|chat| Some(chat.key) == open && !chat.is_preview())?;
     let text = chat.draft.editor.text();
     let is_command = chat.draft.editor.is_command();
     if text.len() == before || text.is_empty() || is_command || model.saved.memory.hides_presence {

@@ -61,6 +61,10 @@ pub(super) fn why_closed(chat: &Chat) -> Option<String> {
     let name = &chat.title;
     match room.info.role {
         _ if room.has_ended => Some(format!("{name} no longer exists")),
+        _ if chat.is_preview() && chat.is_archived() => {
+            Some(format!("{name} is archived: it can only be read"))
+        }
+        _ if chat.is_preview() => Some(format!("You have not joined {name}: /join lets you write")),
         RoomRole::Invited if !chat.is_readable() => {
             Some(format!("You are only invited to {name}: /join accepts"))
         }

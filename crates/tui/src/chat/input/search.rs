@@ -2,11 +2,12 @@
 //! searching, and the user can jump to each in its conversation. While the search is open, the
 //! input holds the query.
 
-use super::{Outcome, jump};
+use super::{Outcome, previews};
 use crate::chat::effect::{Effect, SearchEffect};
 use crate::chat::effects::requests::{Export, ExportLoaded};
+use crate::chat::model::commands::words;
 use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::search::{Hit, Search, SearchProgress};
+use crate::chat::model::search::{Caveat, Hit, Search, SearchProgress, Toggle};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Model, export};
 use crate::chat::view::layout::Layout;
@@ -32,23 +33,50 @@ pub(super) fn open(model: &mut Model) {
     model.overlays.open(Overlay::Search);
 }
 
-/// Runs `/search [WORDS]`.
-pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Outcome {
+/// Runs `/search [OPTIONS] [WORDS]`. The options set the toggles, for which plain mode has no keys.
+/// Options without words repeat the last search.
+pub(super) fn run(model: &mut Model, mut text: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let before = model.search.toggles;
+    let mut has_options = false;
+    while let (word, rest) = words(text)
+        && let Some((toggle, on)) = Toggle::parse_option(word)
+    {
+        model.search.toggles.set(toggle, on);
+        has_options = true;
+        text = rest;
+    }
+    let is_repeated = has_options && text.is_empty();
+    let text = if is_repeated { model.search.asked.clone() } else { text.to_owned() };
     if !text.is_empty() {
-        start(model, text, effects).map_err(|error| error.to_string())?;
-        model.search.query.set(text);
+        if let Err(error) = start(model, &text, effects) {
+            model.search.toggles = before;
+            return Err(error.to_string());
+        }
+        model.search.query.set(&text);
     }
     match (model.terminal.is_plain, text.is_empty()) {
         // The results are written as they come.
         (true, false) => {}
+        (true, true) if has_options => model.show_info("Later searches use these options"),
         (true, true) => return Err("/search WORDS: the words are missing".to_owned()),
         (false, _) => open(model),
     }
     Ok(())
 }
 
+/// Turns a toggle on or off, and repeats the search.
+pub(super) fn toggle(model: &mut Model, toggle: Toggle, effects: &mut Vec<Effect>) {
+    let toggles = &mut model.search.toggles;
+    toggles.set(toggle, !toggles.is_on(toggle));
+    open(model);
+    // The input may be half typed, but the last query is either valid or empty.
+    let asked = model.search.asked.clone();
+    drop(start(model, &asked, effects));
+}
+
 fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), QueryError> {
     let query = SearchQuery::parse(text, model.now_ms, &model.zone)?;
+    let query = model.search.toggles.apply_to(query);
     let query =
         if model.terminal.is_plain { SearchQuery { limit: PLAIN_HITS, ..query } } else { query };
     let offline_hits = is_offline(model).then(|| loaded_hits(model, &query));
@@ -64,11 +92,22 @@ fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(),
         search.begin_results();
         search.hits = hits;
         search.progress = SearchProgress::Offline;
+        search.caveat =
+            (query.hide_bots && !model.people.is_known()).then_some(Caveat::BotsUnknown);
     } else {
         search.progress = SearchProgress::Looking(0);
+        search.caveat = None;
+        search.fallback = (!needs_new_server(&query)).then(|| query.clone());
+        let query = SearchQuery { public_rooms: true, ..query };
         effects.push(Effect::Search(SearchEffect::Start { number: search.number, query }));
     }
     Ok(())
+}
+
+/// Whether the user has asked for a condition that version 0.4.0 lacks.
+const fn needs_new_server(query: &SearchQuery) -> bool {
+    let has_exclusions = !query.excluded_authors.is_empty() || !query.excluded_places.is_empty();
+    has_exclusions || !query.whole_words.is_empty() || query.hide_bots
 }
 
 fn stop(search: &mut Search, effects: &mut Vec<Effect>) {
@@ -102,7 +141,8 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     if text.is_empty() {
         stop(search, effects);
         let query = std::mem::take(&mut search.query);
-        *search = Search { query, number: search.number, ..Search::default() };
+        *search =
+            Search { query, number: search.number, toggles: search.toggles, ..Search::default() };
     } else {
         drop(start(model, &text, effects));
     }
@@ -136,13 +176,15 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
             close(model, effects);
             return false;
         }
-        // These keys edit the query, or return to the search afterwards.
+        // These keys change the query, or return to the search afterwards.
         None
         | Some(
             Action::Edit(_)
             | Action::End
             | Action::Interrupt
             | Action::DeleteOrQuit
+            | Action::WholeWords
+            | Action::HideBots
             | Action::Help
             | Action::Redraw
             | Action::Suspend,
@@ -181,20 +223,31 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         return;
     }
     let Some(hit) = model.search.hits.get(model.search.selected).cloned() else { return };
-    match jump::to_message(model, hit.conversation, hit.seq) {
-        Ok(()) => drop(model.overlays.close(Layer::Search)),
-        Err(why) => model.show_error(why),
+    if let Err(why) = previews::go_to_message(model, hit.conversation, hit.seq, effects) {
+        model.show_error(why);
     }
 }
 
-pub(super) fn on_part(model: &mut Model, number: u32, part: Result<SearchPart, SearchError>) {
+pub(super) fn on_part(
+    model: &mut Model,
+    number: u32,
+    part: Result<SearchPart, SearchError>,
+    effects: &mut Vec<Effect>,
+) {
     let search = &mut model.search;
     if number != search.number || !matches!(search.progress, SearchProgress::Looking(_)) {
         return;
     }
+    if matches!(part, Err(SearchError::Unsupported))
+        && let Some(query) = search.fallback.take()
+    {
+        search.caveat = Some(Caveat::OnlyJoinedRooms);
+        return effects.push(Effect::Search(SearchEffect::Start { number, query }));
+    }
     search.begin_results();
     search.progress = match part {
-        Ok(SearchPart::Found { runs, back_to_ms, .. }) => {
+        Ok(SearchPart::Found { runs, back_to_ms, rooms, .. }) => {
+            search.rooms.extend(rooms.into_iter().map(|room| (room.id, room)));
             search.hits.extend(runs.iter().filter_map(hit));
             SearchProgress::Looking(back_to_ms)
         }
@@ -251,7 +304,8 @@ fn loaded_hits(model: &Model, query: &SearchQuery) -> Vec<Hit> {
         let Some(conversation) = chat.id else { continue };
         let name = chat.peer.map_or_else(|| chat.title.clone(), |peer| chat.roster.name_of(peer));
         let found = chat.messages.range(..).rev().filter_map(|(seq, message)| {
-            if chat.is_deleted(message) {
+            let is_hidden = query.hide_bots && model.people.is_bot(Some(message.sender));
+            if is_hidden || chat.is_deleted(message) {
                 return None;
             }
             let text = chat.text_of(message)?;

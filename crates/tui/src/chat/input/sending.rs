@@ -1,5 +1,6 @@
 //! Sends the input's text, sets it aside, or hands it to the user's editor.
 
+use super::rooms;
 use crate::chat::effect::Effect;
 use crate::chat::model::overlay::{Confirmation, Overlay};
 use crate::chat::model::{ChatKey, Model, Scroll};
@@ -12,6 +13,9 @@ pub(super) fn write(model: &mut Model, key: ChatKey, bodies: Vec<Body>, out: &mu
     let Some(chat) = model.chats.by_key_mut(key) else { return };
     if bodies.is_empty() {
         return;
+    }
+    if let Some(why) = rooms::why_closed(chat).filter(|_| chat.is_preview()) {
+        return model.show_error(why);
     }
     if let Some(to) = chat.recipient() {
         // A change is displayed at its target message, so it does not scroll.

@@ -1,13 +1,17 @@
 //! Finds a conversation by a part of its name. Without a search, the most recently used come first.
 
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::Rooms;
+use crate::chat::model::conversation::preview::unjoined_label;
 use crate::chat::model::filter::Filter;
-use crate::chat::model::list::{Entry, List, ListKind};
+use crate::chat::model::list::{Entry, List, ListKind, unjoined_rooms};
 use crate::chat::model::overlay::Overlay;
 use crate::chat::model::{Chat, ChatKey, Model};
 use crate::chat::text::names::{Rank, rank};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::name::FullName;
 use rustchat_chat::rows::RoomRole;
+use rustchat_wire::message::FoundRoom;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,14 +23,51 @@ pub(super) fn open(model: &mut Model, search: &str) {
 
 /// Follows the filter, if the switcher is open. Arriving messages do not change its order.
 pub(super) fn refill(model: &mut Model) {
-    let Some(List { kind: ListKind::Switcher { .. }, filter, .. }) = model.overlays.list() else {
+    let Some(List { kind: ListKind::Switcher { .. }, filter, unjoined, .. }) =
+        model.overlays.list()
+    else {
         return;
     };
-    let (keys, entries) = found(model, filter.text());
+    let (keys, mut entries) = found(model, filter.text());
+    // These come last, so that their late arrival does not change what Enter opens.
+    entries.extend(found_rooms(model, unjoined.as_deref().unwrap_or_default(), filter.text()));
     if let Some(list) = model.overlays.list_mut() {
         list.kind = ListKind::Switcher { keys };
         list.entries = Some(entries);
     }
+}
+
+/// Requests the rooms that the user is not in, once something is typed in the switcher.
+pub(super) fn request_rooms(model: &mut Model) -> Option<Effect> {
+    let may_ask = model.ready() && !model.terminal.is_plain;
+    let list = open_list(model).filter(|list| may_ask && list.unjoined.is_none())?;
+    if list.filter.text().is_empty() {
+        return None;
+    }
+    list.unjoined = Some(Vec::new());
+    Some(Effect::request(Rooms(String::new()), |model, result, _| {
+        if let Some((list, rooms)) = open_list(model).zip(result.ok()) {
+            list.unjoined = Some(unjoined_rooms(&rooms));
+            refill(model);
+        }
+    }))
+}
+
+fn open_list(model: &mut Model) -> Option<&mut List> {
+    model.overlays.list_mut().filter(|list| matches!(list.kind, ListKind::Switcher { .. }))
+}
+
+/// The matching rooms that are not among the conversations, best first.
+fn found_rooms(model: &Model, rooms: &[FoundRoom], search: &str) -> Vec<Entry> {
+    let others = rooms.iter().filter(|it| !search.is_empty() && model.chats.by_id(it.id).is_none());
+    let ranked = others.filter_map(|room| {
+        let name = format!("#{}", room.name);
+        let detail = unjoined_label(room.is_archived).to_owned();
+        Some((rank(search, &name, "")?, Entry { name, detail, user: None }))
+    });
+    let mut ranked: Vec<_> = ranked.collect();
+    ranked.sort_by_key(|(fit, _)| Reverse(*fit));
+    ranked.into_iter().map(|(_, entry)| entry).collect()
 }
 
 /// The best of the conversations whose names contain `search`. Looser matches are not taken
@@ -89,6 +130,7 @@ fn entry(model: &Model, chat: &Chat) -> Entry {
     let parts = [
         (chat.unread() > 0, format!("{} unread", chat.unread())),
         (is_invited, "invited".to_owned()),
+        (chat.is_preview(), unjoined_label(chat.is_archived()).to_owned()),
         (chat.mentions() > 0 && !is_invited, format!("{mentions} mention you")),
         (chat.is_muted(), "muted".to_owned()),
         (!chat.draft.is_empty(), "draft".to_owned()),

@@ -133,7 +133,8 @@ fn on_thread(
     let Some(chat) = model.chats.by_key_mut(key) else { return };
     let Some(thread) = &mut chat.viewport.thread else { return };
     thread.root = answer.root;
-    thread.is_following = (model.has_threads && chat.room.is_some()).then_some(answer.is_following);
+    let can_follow = model.has_threads && chat.room.is_some() && chat.preview.is_none();
+    thread.is_following = can_follow.then_some(answer.is_following);
     ids.into_iter().for_each(|id| thread.include(&chat.messages, id));
 }
 

@@ -5,7 +5,8 @@ use super::commands::preferences;
 use super::events::{self, members, pages, skips, waiting};
 use super::{
     attributes, downloads, groups, jump, keys, list, lookups, mentions, mouse, navigation, notify,
-    presence, search, seen_mentions, targets, teams, threads, tray, typing, urgent, viewer,
+    presence, previews, search, seen_mentions, switcher, targets, teams, threads, tray, typing,
+    urgent, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
@@ -76,7 +77,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             mentions::on_sent(model, &run);
             effects.extend(urgent::on_sent(model, &run));
         }
-        Msg::SearchPart { number, part } => search::on_part(model, number, part),
+        Msg::SearchPart { number, part } => search::on_part(model, number, part, &mut effects),
         Msg::File(msg) => on_file(model, msg),
         Msg::SaveFailed(why) => waiting::drafts_not_saved(model, &why),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
@@ -169,15 +170,17 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
         model.flash = None;
     }
     model.network.watch_outage(model.now_ms);
+    let mut effects = Vec::from_iter(previews::settle(model));
     model.chats.arrange();
     navigation::open_at_start(model);
     navigation::settle_sidebar(model);
-    let mut effects = lookups::look_up(model);
+    effects.extend(lookups::look_up(model));
     groups::settle(model, &mut effects);
     effects.extend(jump::settle(model));
     search::settle(model, &mut effects);
     viewer::settle(model, &mut effects);
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
+    effects.extend(switcher::request_rooms(model));
     effects.extend(pages::check_retention(model));
     effects.extend(urgent::request_text(model));
     effects.extend(teams::refresh(model));
@@ -215,7 +218,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     let shows_end = |window: Window| {
         let has_end =
             chat.messages.contains_key(&chat.last_seq) && !window.has_gap_after(chat.read.upto);
-        window.at_bottom && (chat.unread() == 0 || has_end)
+        window.at_bottom && !chat.lacks_preview_end() && (chat.unread() == 0 || has_end)
     };
     let bottom = chat.viewport.scroll == Scroll::Bottom || shows_end(frame.window(chat));
     let lacks = ready && !chat.is_fully_loaded();
@@ -252,7 +255,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
 /// marker stops before a mention that the user has not seen.
 fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
     let last = chat.last_seq;
-    if chat.read.upto >= last || !chat.messages.contains_key(&last) {
+    if chat.is_preview() || chat.read.upto >= last || !chat.messages.contains_key(&last) {
         return None;
     }
     // Notes are never unread. Reporting each as read would cost a log entry per viewer.

@@ -5,10 +5,11 @@ use super::conversation::ChatKey;
 use super::filter::Filter;
 use crate::chat::text::names::rank;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::LocalId;
-use rustchat_wire::message::{ConversationInfo, Member};
+use rustchat_wire::message::{ConversationInfo, FoundRoom, Member};
 use std::cmp::Reverse;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,11 +46,20 @@ pub(crate) struct List {
     pub filter: Filter,
     /// A position among the entries that are shown.
     pub selected: usize,
+    /// The rooms on offer that the user is not in; `None` until they were requested.
+    pub unjoined: Option<Vec<FoundRoom>>,
 }
 
 impl List {
     pub(crate) fn new(kind: ListKind, title: String) -> Self {
-        Self { kind, title, entries: None, failure: None, filter: Filter::default(), selected: 0 }
+        let filter = Filter::default();
+        Self { kind, title, entries: None, failure: None, filter, selected: 0, unjoined: None }
+    }
+
+    /// The selected entry, if it is a room that the user is not in.
+    pub(crate) fn chosen_unjoined(&self) -> Option<&FoundRoom> {
+        let name = self.entries.as_ref()?.get(self.chosen()?)?.name.strip_prefix('#')?;
+        self.unjoined.iter().flatten().find(|room| room.name == name)
     }
 
     /// The entries that pass the filter, with their indexes. Matching names come first, and
@@ -94,8 +104,9 @@ impl Entry {
             RoomRole::None => "",
         };
         let members = members_text(room.members);
-        let parts =
-            [members.as_str(), role, room.topic.as_str()].into_iter().filter(|p| !p.is_empty());
+        let archived = if is_archived(info) { "archived" } else { "" };
+        let parts = [archived, members.as_str(), role, room.topic.as_str()];
+        let parts = parts.into_iter().filter(|part| !part.is_empty());
         let detail = parts.collect::<Vec<_>>().join(" · ");
         Self { name: format!("#{}", info.title), detail, user: None }
     }
@@ -113,6 +124,23 @@ impl Entry {
         let detail = format!("{role}{about}{state}");
         Self { name, detail, user: Some(member.user) }
     }
+}
+
+pub(crate) fn is_archived(info: &ConversationInfo) -> bool {
+    info.room.as_ref().is_some_and(|room| room.switches.contains(Switch::Archived))
+}
+
+/// The listed rooms whose messages the servers do not push to the user.
+pub(crate) fn unjoined_rooms(infos: &[ConversationInfo]) -> Vec<FoundRoom> {
+    let is_unjoined = |info: &&ConversationInfo| {
+        info.room.as_ref().is_some_and(|room| !room.is_readable() && !room.is_group)
+    };
+    let found = |info: &ConversationInfo| FoundRoom {
+        id: info.id,
+        name: info.title.clone(),
+        is_archived: is_archived(info),
+    };
+    infos.iter().filter(is_unjoined).map(found).collect()
 }
 
 /// The number of members in words.

@@ -27,6 +27,10 @@ pub(crate) struct Navigation {
     pub jump: Option<Jump>,
     /// The message of a link, while the servers look for it.
     pub followed: Option<MessageId>,
+    /// The number of the request for a preview that opens when it is answered.
+    awaited_preview: Option<u32>,
+    /// How many previews were requested.
+    previews: u32,
     /// Rooms for a user without conversations; `None` until they were requested.
     pub offers: Option<Vec<Entry>>,
     /// The chat chooses the open conversation until the first login or the first input.
@@ -38,5 +42,18 @@ impl Navigation {
     pub(crate) const fn cancel_jump(&mut self) {
         self.jump = None;
         self.followed = None;
+        self.awaited_preview = None;
+    }
+
+    /// Returns the number of the request.
+    pub(crate) const fn begin_preview(&mut self) -> u32 {
+        self.previews = self.previews.wrapping_add(1);
+        self.awaited_preview = Some(self.previews);
+        self.previews
+    }
+
+    /// Returns whether the user still waits for this request.
+    pub(crate) fn end_preview(&mut self, number: u32) -> bool {
+        self.awaited_preview.take_if(|awaited| *awaited == number).is_some()
     }
 }

@@ -22,7 +22,8 @@ impl Model {
         let unsent = unsent.chain(self.chats.iter().map(|it| it.attention.seen.retry_ms()));
         // An overdue change waits for a server, not for a time.
         let counts = self.chats.current().into_iter().flat_map(|chat| chat.thread_sizes.due_ms());
-        let retries = unsent.flatten().chain(counts).chain(self.backfill.due_ms());
+        let poll = self.chats.current().and_then(|chat| chat.preview?.due_ms);
+        let retries = unsent.flatten().chain(counts).chain(self.backfill.due_ms()).chain(poll);
         let retries = retries.filter(|due_ms| *due_ms > self.now_ms);
         mutes
             .chain(retries)

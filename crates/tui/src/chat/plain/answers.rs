@@ -3,10 +3,15 @@
 use crate::chat::model::Model;
 use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{Collection, List, ListKind};
-use crate::chat::model::search::SearchProgress;
+use crate::chat::model::search::{SearchProgress, Toggle};
 use crate::chat::model::urgent::without_marker;
 use crate::chat::view::urgent::word;
 use crate::chat::view::{help, presence};
+
+/// Explains what the screen offers as toggles and hints.
+const SEARCH_HELP: &str = "/search --whole-words --hide-bots WORDS: each option stays on until \
+    --no-whole-words or --no-hide-bots. word:db1 finds one whole word; -from:bob and -in:#ops \
+    leave messages out";
 
 /// How much of the last search was printed.
 #[derive(Clone, Copy, Debug, Default)]
@@ -30,7 +35,8 @@ impl PrintedSearch {
             let time = format!("{day} {}", time.trim_start());
             let title = title.map_or_else(String::new, |title| format!("{title}/"));
             let badge = hit.urgency.map(|it| format!(", {}", word(it))).unwrap_or_default();
-            let begin = format!("{time}, {author}{badge}, /go {title}{}: ", hit.seq);
+            let label = hit.label(model).map(|it| format!(", {it}")).unwrap_or_default();
+            let begin = format!("{time}, {author}{badge}{label}, /go {title}{}: ", hit.seq);
             out.extend(text_lines(&begin, without_marker(hit.urgency, &hit.text)));
         }
         let ends = !matches!(search.progress, SearchProgress::Nothing | SearchProgress::Looking(_));
@@ -44,6 +50,10 @@ impl PrintedSearch {
                 }
                 _ => format!("{found} found"),
             });
+            let toggles = Toggle::ALL.into_iter().filter(|it| search.toggles.is_on(*it));
+            let toggles: Vec<_> = toggles.map(Toggle::label).collect();
+            out.extend((!toggles.is_empty()).then(|| format!("Options: {}", toggles.join(", "))));
+            out.extend(search.caveat.map(|caveat| caveat.text().to_owned()));
         }
         *self = Self { number: search.number, hits: search.hits.len(), has_ended: ends };
     }
@@ -67,6 +77,7 @@ pub(super) fn commands(filter: &Filter) -> Vec<String> {
             .to_owned(),
     ];
     lines.extend(commands.map(|(name, help)| format!("{}: {help}", name.trim_end())));
+    lines.extend(filter.matches([SEARCH_HELP, ""]).then(|| SEARCH_HELP.to_owned()));
     lines
 }
 
@@ -83,7 +94,7 @@ pub(super) fn entries(model: &Model, list: &List) -> Vec<String> {
             "Type the /go command of one to read on from there. /dismiss NUMBER marks one as read"
         }
         ListKind::Messages { .. } => "Type the /go command of one to read on from there",
-        ListKind::Rooms(_) => "/join NAME joins one",
+        ListKind::Rooms(_) => "/join NAME joins one, /go #NAME reads one without joining",
         ListKind::Members(_) => "/msg NAME writes to one",
         ListKind::Switcher { .. } => "/switch NAME opens one",
         ListKind::Waiting(_) if model.chats.unsent().failed > 0 => {

@@ -17,7 +17,7 @@ use crate::chat::model::{
 use crate::chat::msg::Msg;
 use crate::chat::view::frame::Frame;
 use crate::chat::view::hints::{
-    intent_summary, missing_replies, overdue_question, reactions, written_text,
+    intent_summary, missing_replies, overdue_question, preview_summary, reactions, written_text,
 };
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
@@ -60,6 +60,8 @@ pub(crate) struct Printer {
     paging: PrintedPaging,
     /// The last question about overdue messages.
     overdue: Option<String>,
+    /// The last line about reading the open room without having joined it.
+    preview: Option<String>,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -176,6 +178,11 @@ impl Printer {
         if model.chats.open_key() != self.open {
             self.open(model, &mut out);
         }
+        let preview = preview_summary(model);
+        if preview != self.preview {
+            out.extend(preview.iter().map(|text| text.replace(" · ", ", ")));
+            self.preview = preview;
+        }
         self.thread(model, &mut out);
         if let Some(chat) = model.chats.current() {
             self.older(model, chat, &mut out);
@@ -286,6 +293,10 @@ impl Printer {
             }
             let Some(first) = first_shown(chat) else { return };
             self.written = first..first;
+        }
+        // After joining from a preview, pushed messages overtake those since the last poll.
+        if model.ready() && chat.is_loading(self.written.end) {
+            return;
         }
         // A line is written once, so it waits for its quote.
         if awaits(model, chat, self.written.end..Seq::MAX) {

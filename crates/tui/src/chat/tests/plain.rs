@@ -368,3 +368,29 @@ fn without_a_server_the_search_says_so() {
     let expected = ["23 Nov 2026 14:02, bob, /go bob/1: Disk?", "Offline: 1 found on this machine"];
     assert!(lines.windows(2).any(|pair| pair == expected), "{lines:?}");
 }
+
+#[test]
+fn options_set_the_toggles_and_an_unjoined_room_is_read_in_order() {
+    use super::previews::{INC, posted, unjoined};
+    let mut output = PlainOutput::new(0);
+    output.line("/search --hide-bots --whole-words cure");
+    output.line("/search --no-hide-bots");
+    search::found_in(&mut output.bench, posted(1, &["the cure"]), false);
+    let end = SearchPart::End { searched: 1, more: false };
+    output.bench.msg(Msg::SearchPart { number: 2, part: Ok(end) });
+    let hit = "23 Nov 2026 14:02, bob, not joined, /go #inc/1: the cure";
+    assert_eq!(output.lines(), [hit, "1 found", "Options: whole words"]);
+
+    output.line("/go #inc/1");
+    output.bench.answer::<requests::PreviewRoom>(Ok(unjoined(1)));
+    assert_eq!(output.lines()[1], "Read-only: you have not joined, /join joins");
+    output.bench.answer::<requests::History>(Ok(vec![posted(1, &["the cure"])]));
+    assert!(output.lines().contains(&"14:02 bob: the cure".to_owned()));
+
+    output.line("/join");
+    output.bench.tell(ClientEvent::Conversation(room(INC, "inc", &[BOB, ALICE], 2, 2)));
+    output.bench.post(INC, BOB, 3, vec![Body::text("welcome")]);
+    assert_eq!(output.lines(), [""; 0]);
+    output.bench.answer::<requests::History>(Ok(vec![posted(2, &["meanwhile"])]));
+    assert_eq!(output.lines(), ["bob: meanwhile", "bob: welcome"]);
+}

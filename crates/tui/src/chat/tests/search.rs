@@ -3,9 +3,11 @@
 use super::*;
 use crate::chat::effect::SearchEffect;
 use crate::chat::settings::Clock;
+use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use rustchat_client_core::export::ExportRequest;
 use rustchat_client_core::export::transcript::ExportFormat;
-use rustchat_client_core::{Connection, SearchPart};
+use rustchat_client_core::{Connection, SearchError, SearchPart, SearchQuery};
+use rustchat_wire::message::{FoundRoom, Person};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -248,4 +250,83 @@ fn beside_long_names_a_result_has_two_rows() {
     let text = "the disk of db2 is full again, and so is that of db3";
     found(&mut b, vec![run(12, BOB, 5, &[text])]);
     assert_eq!(right(&b)[2..4], ["> 14:02   #incident-2026-12-02 bob:", &format!("    {text}")]);
+}
+
+fn last_query(b: &Bench) -> SearchQuery {
+    let query = b.effects.iter().rev().find_map(|effect| match effect {
+        Effect::Search(SearchEffect::Start { query, .. }) => Some(query.clone()),
+        _ => None,
+    });
+    query.expect("no search was started")
+}
+
+/// Answers with a hit in #inc, which alice has not joined.
+pub(super) fn found_in(b: &mut Bench, hit: Run, is_archived: bool) {
+    let rooms = vec![FoundRoom { id: hit.conversation, name: "inc".into(), is_archived }];
+    answer(b, SearchPart::Found { runs: vec![hit], back_to_ms: 0, searched: 1, rooms });
+}
+
+#[test]
+fn toggles_repeat_the_search_and_outlast_it() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+s db1 alt+w");
+    let whole_words = vec!["db1".to_owned()];
+    let query = SearchQuery { whole_words, public_rooms: true, ..SearchQuery::default() };
+    assert_eq!(last_query(&b), query);
+    let toggles = " [x] whole words (alt+w)  [ ] hide bots (alt+h) ";
+    assert!(b.screen().contains(toggles), "{}", b.screen());
+    found(&mut b, vec![run(1, BOB, 2, &["db1"]), run(1, BOB, 1, &["db10 db1"])]);
+    let screen = b.draw();
+    let start = rows(&screen)[3].chars().count() - "db10 db1".len();
+    let style = |at: usize| screen[(u16::try_from(start + at).unwrap(), 3)].style();
+    assert_eq!(style(0), style(3), "no part of db10 is highlighted");
+    assert_ne!(style(0), style(5));
+
+    let kind = MouseEventKind::Down(MouseButton::Left);
+    b.msg(Msg::Mouse(MouseEvent { kind, column: 55, row: 1, modifiers: KeyModifiers::NONE }));
+    let query = SearchQuery { hide_bots: true, ..query };
+    assert_eq!(last_query(&b), query);
+    b.keys("ctrl+u esc");
+    b.effects.clear();
+    b.keys("/search_db1 enter");
+    assert_eq!(last_query(&b), query);
+}
+
+#[test]
+fn toggles_apply_to_the_loaded_messages() {
+    let mut b = Bench::new(80, 24, 0);
+    b.say(1, ALICE, 1, &["db1", "db10"]);
+    b.say(1, BOB, 3, &["db1 is down"]);
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.after(1_000);
+    let seqs = |b: &Bench| Vec::from_iter(b.model.search.hits.iter().map(|hit| hit.seq.0));
+    b.keys("ctrl+s db1 alt+w alt+h");
+    assert_eq!(seqs(&b), [3, 1]);
+    assert!(b.screen().contains("Bots cannot be hidden"), "{}", b.screen());
+    let bot = Person { user: user(BOB), name: "bob".into(), is_bot: true, ..Person::default() };
+    b.tell(ClientEvent::People(PeopleUpdate::Changed(vec![bot])));
+    b.keys("alt+w");
+    assert_eq!(seqs(&b), [2, 1]);
+    assert!(!b.screen().contains("Bots cannot be hidden"), "{}", b.screen());
+}
+
+#[test]
+fn an_old_server_is_asked_again_only_if_no_typed_condition_is_lost() {
+    let reject = |b: &mut Bench| {
+        b.effects.clear();
+        let number = b.model.search.number;
+        b.msg(Msg::SearchPart { number, part: Err(SearchError::Unsupported) });
+    };
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+s db1");
+    reject(&mut b);
+    assert_eq!(last_query(&b), SearchQuery { words: vec!["db1".into()], ..Default::default() });
+    assert!(b.screen().contains("unjoined rooms were not searched"), "{}", b.screen());
+    for keys in ["word:db1", "db1_-from:bob", "db1_-in:#ops", "db1 alt+w", "db1 alt+h"] {
+        let mut b = Bench::new(80, 24, 0);
+        b.keys(&format!("ctrl+s {keys}"));
+        reject(&mut b);
+        assert_eq!(asked(&b), None, "{keys}");
+        assert!(b.screen().contains("upgrade"), "{keys}: {}", b.screen());
+    }
 }

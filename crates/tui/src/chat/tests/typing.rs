@@ -175,7 +175,10 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
             | Effect::Mark { .. }
             | Effect::Search(_)
             | Effect::Display(DisplayChange::Title(_) | DisplayChange::Notify(_)) => true,
-            _ => as_request::<requests::Examine>(effect).is_some(),
+            _ => {
+                as_request::<requests::Examine>(effect).is_some()
+                    || as_request::<requests::Rooms>(effect).is_some()
+            }
         };
         let is_rest_unchanged =
             b.effects.iter().all(is_harmless) && b.model.chats.open_key() == open;

@@ -2,11 +2,11 @@
 
 use super::hints::{
     attachment_summary, command_summary, command_usage, intent_summary, invitation_summary,
-    selection_summary, thread_summary,
+    preview_summary, selection_summary, thread_summary,
 };
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
-use super::{Painter, status, tray};
+use super::{Painter, search, status, tray};
 use crate::cells::{self, coordinate};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::{Chat, Scroll};
@@ -67,13 +67,15 @@ impl Painter<'_> {
         }
         let text = model.flash.as_ref().map(|flash| flash.text.clone());
         let text = text
+            .or_else(|| search::hint(model))
             .or_else(|| selection_summary(model))
             .or_else(|| command_summary(model, &model.editor().as_typed()))
             .or_else(|| attachment_summary(model))
             .or_else(|| intent_summary(model))
             .or_else(|| thread_summary(model))
             .or_else(|| command_usage(&model.editor().as_typed()))
-            .or_else(|| invitation_summary(model));
+            .or_else(|| invitation_summary(model))
+            .or_else(|| preview_summary(model));
         let Some(text) = text else { return rule.x };
         let text = cells::clip(&text, usize::from(rule.width) - 4);
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)

@@ -74,7 +74,8 @@ impl Painter<'_> {
             Some(online) => format!("{online} of {} online", room.info.members),
             None => members_text(room.info.members),
         };
-        signs.collect::<String>() + &members
+        let unjoined = if chat.is_preview() { "not joined, " } else { "" };
+        format!("{unjoined}{}{members}", signs.collect::<String>())
     }
 
     pub(super) fn header_rule(&self, buf: &mut Buffer) {

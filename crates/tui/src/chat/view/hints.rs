@@ -125,6 +125,17 @@ pub(super) fn invitation_summary(model: &Model) -> Option<String> {
     Some(format!("{} · Enter joins · /leave declines", chat.invitation_text()?))
 }
 
+/// Says that the user reads the open room without having joined it, and how to join.
+pub(crate) fn preview_summary(model: &Model) -> Option<String> {
+    let chat = model.chats.current()?;
+    let is_stale = chat.preview?.is_stale || !model.ready();
+    let stale = if is_stale { "May be out of date · " } else { "" };
+    Some(match chat.is_archived() {
+        true => format!("{stale}Read-only: this room is archived"),
+        false => format!("{stale}Read-only: you have not joined · /join joins"),
+    })
+}
+
 /// Says what Enter and Esc do in a thread.
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
     let chat = model.chats.current()?;
@@ -133,7 +144,8 @@ pub(super) fn thread_summary(model: &Model) -> Option<String> {
         Some(false) => " · /follow",
         None => "",
     };
-    let state = missing_replies(chat).unwrap_or("What you write goes into this thread");
+    let state = missing_replies(chat).map(str::to_owned).or_else(|| preview_summary(model));
+    let state = state.as_deref().unwrap_or("What you write goes into this thread");
     Some(format!("{state}{follow} · Esc goes back"))
 }
 

@@ -93,7 +93,7 @@ impl Layout {
         let sidebar = SIDEBARS.iter().find(|(from, _)| w >= *from && !panes.bare && !panes.no_list);
         let sidebar = sidebar.map_or(0, |(_, width)| *width);
         let has_members = model.chats.current().is_some_and(|chat| match chat.role() {
-            Some(_) => chat.is_readable(),
+            Some(_) => chat.is_live(),
             None => !chat.roster.members.is_empty(),
         });
         let fits = w - sidebar >= NARROWEST_TIMELINE + MEMBERS;

@@ -17,6 +17,7 @@ mod overlay;
 pub(super) mod presence;
 pub(super) mod row;
 pub(super) mod search;
+pub(super) mod search_toggles;
 pub(super) mod sidebar;
 pub(super) mod status;
 pub(super) mod timeline;

@@ -58,10 +58,13 @@ impl Painter<'_> {
     }
 
     pub(crate) fn list(&self, buf: &mut Buffer, area: Rect, list: &List) {
+        let room_keys = match (list.chosen_unjoined(), self.model.settings.keymap.menu_key()) {
+            (Some(room), _) if room.is_archived => "Enter reads, Esc closes".to_owned(),
+            (Some(_), Some(key)) => format!("Enter joins, {key} reads without joining, Esc closes"),
+            _ => "Enter joins or opens, Esc closes".to_owned(),
+        };
         let (foot, none) = match list.kind {
-            ListKind::Rooms(_) => {
-                ("Enter joins or opens, Esc closes", "No such room. /create #ROOM makes one")
-            }
+            ListKind::Rooms(_) => (room_keys.as_str(), "No such room. /create #ROOM makes one"),
             ListKind::Members(_) => ("Enter writes to them, Esc closes", "Nobody"),
             ListKind::Switcher { .. } => {
                 ("Enter opens, Esc closes", "No match. /msg NAME starts a conversation")

@@ -3,6 +3,8 @@
 use super::names::Names;
 use super::{Painter, urgent};
 use crate::chat::model::Model;
+use crate::chat::model::conversation::preview::unjoined_label;
+use crate::chat::model::overlay::Layer;
 use crate::chat::model::search::{Hit, SearchProgress};
 use crate::chat::model::urgent::without_marker;
 use crate::theme::Role;
@@ -17,13 +19,24 @@ const DATE: usize = 7;
 /// Cells for a result's time, author and text. With fewer, the text has a row of its own.
 const BESIDE_TITLE: usize = 53;
 /// Hints on the query syntax, shown while there are no results.
-const HINTS: [&str; 5] = [
+const HINTS: [&str; 8] = [
     "Type words, or parts of words.",
     "from:bob  in:#ops  after:2h  before:2026-12-01",
     "narrow the search, and work without words, too.",
     "",
     "\"two words\" in quotes are searched as a phrase.",
+    "word:INC-42 finds INC-42, but not INC-420.",
+    "-from:bob  -in:#alerts  leave messages out.",
+    "Public rooms that you are not in are searched, too.",
 ];
+/// The syntax in one line.
+const SYNTAX: &str = "word:db1  from:bob  -from:bob  in:#ops  -in:#ops  after:2h";
+
+/// The line below the results: what they lack, or else the syntax. `None` unless the search is open.
+pub(super) fn hint(model: &Model) -> Option<String> {
+    let text = model.search.caveat.map_or(SYNTAX, |caveat| caveat.text());
+    model.overlays.has(Layer::Search).then(|| text.to_owned())
+}
 
 impl Painter<'_> {
     pub(crate) fn search(&self, buf: &mut Buffer) {
@@ -39,7 +52,10 @@ impl Painter<'_> {
             true => "Esc closes",
             false => "Enter opens the message, Esc closes",
         };
-        if usize::from(header.right().saturating_sub(x)) > keys.len() + 2 {
+        self.search_toggles(buf);
+        // Without a line below the header, the toggles take the place of the keys.
+        let fits = usize::from(header.right().saturating_sub(x)) > keys.len() + 2;
+        if fits && self.layout.header_rule.is_some() {
             let right = Rect { width: header.width - 1, ..header };
             paint::put_right(buf, right, header.y, keys, self.style(Role::Dim));
         }
@@ -51,14 +67,29 @@ impl Painter<'_> {
         }
         let page = page(self.model, area);
         let height = hit_height(self.model, area);
-        let names: Names<'_> = self.model.chats.iter().map(|chat| chat.title.as_str()).collect();
+        let unjoined: Vec<_> = search.rooms.values().map(|it| format!("#{}", it.name)).collect();
+        let titles = self.model.chats.iter().map(|chat| &chat.title).chain(&unjoined);
+        let names: Names<'_> = titles.map(String::as_str).collect();
         let first = search.selected / page * page;
         let shown = search.hits.iter().enumerate().skip(first).take(page);
         for (y, (at, hit)) in (area.top()..area.bottom() - 1).step_by(height.into()).zip(shown) {
             self.hit(buf, Rect { y, height, ..area }, hit, &names, at == search.selected);
         }
+        self.long_failure(buf, area);
         let line = self.style(Role::Rule);
         paint::rule(buf, area, area.bottom() - 1, &self.progress(), line, self.style(Role::Dim));
+    }
+
+    /// Draws an error in full if the last row cuts it off.
+    fn long_failure(&self, buf: &mut Buffer, area: Rect) {
+        let search = &self.model.search;
+        let SearchProgress::Failed(why) = &search.progress else { return };
+        let rows = cells::wrap(why, usize::from(area.width).saturating_sub(4));
+        if rows.len() > 1 && search.hits.is_empty() {
+            for (y, row) in (area.top()..area.bottom() - 1).zip(rows) {
+                paint::put(buf, area, (area.x + 2, y), &row, self.style(Role::Error));
+            }
+        }
     }
 
     fn hit(&self, buf: &mut Buffer, row: Rect, hit: &Hit, names: &Names<'_>, is_selected: bool) {
@@ -82,6 +113,9 @@ impl Painter<'_> {
                 &names.shorten(&title, 2 * most),
                 style(Role::Dim),
             ) + 1;
+        }
+        if let Some(label) = hit.label(self.model) {
+            x = paint::put(buf, row, (x, row.y), &format!("({label})"), style(Role::Dim)) + 1;
         }
         let author = format!("{}:", cells::clip(&author, most));
         x = paint::put(buf, row, (x, row.y), &author, style(Role::Own)) + 1;
@@ -167,12 +201,26 @@ impl Hit {
             Some(chat) if self.sender_name.is_empty() => chat.roster.name_of(self.sender),
             _ => self.sender_name.clone(),
         };
-        (chat.map(|chat| chat.title.clone()), author)
+        let unjoined = || Some(format!("#{}", model.search.rooms.get(&self.conversation)?.name));
+        (chat.map(|chat| chat.title.clone()).or_else(unjoined), author)
+    }
+
+    /// Marks a hit in a room that the user has not joined.
+    pub(crate) fn label(&self, model: &Model) -> Option<&'static str> {
+        let is_archived = match model.chats.by_id(self.conversation) {
+            Some(chat) if chat.is_live() => return None,
+            Some(chat) => chat.is_archived(),
+            None => model.search.rooms.get(&self.conversation)?.is_archived,
+        };
+        Some(unjoined_label(is_archived))
     }
 }
 
 fn hit_height(model: &Model, timeline: Rect) -> u16 {
-    let title = model.chats.iter().map(|chat| cells::width(&chat.title)).max().unwrap_or(0);
+    let titles = model.chats.iter().map(|chat| cells::width(&chat.title));
+    let unjoined = model.search.rooms.values();
+    let labelled = unjoined.map(|it| format!("#{} ({})", it.name, unjoined_label(it.is_archived)));
+    let title = titles.chain(labelled.map(|text| cells::width(&text))).max().unwrap_or(0);
     if usize::from(timeline.width) < title + BESIDE_TITLE && timeline.height > 2 { 2 } else { 1 }
 }
 

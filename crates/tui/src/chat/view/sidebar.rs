@@ -226,7 +226,7 @@ impl Painter<'_> {
                 free.width = start.saturating_sub(free.x + 1);
             }
         }
-        let role = match (chat.is_muted() || !chat.is_readable(), chat.unread()) {
+        let role = match (chat.is_muted() || !chat.is_live(), chat.unread()) {
             (true, _) => Role::Dim,
             (false, 0) => Role::Text,
             (false, _) => Role::Title,

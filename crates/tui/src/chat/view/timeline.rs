@@ -173,6 +173,9 @@ impl Frame<'_> {
         let steps = usize::try_from(lines.unsigned_abs()).unwrap_or(usize::MAX);
         let to =
             if lines < 0 { self.back(chat, top, steps) } else { self.forward(chat, top, steps) };
+        if lines > 0 && chat.lacks_preview_end() && chat.viewport.scroll != Scroll::Bottom {
+            return self.anchor(chat, to.min(self.bottom_top(chat)));
+        }
         if lines > 0 && self.fill(chat, to.min(self.bottom_top(chat))).at_bottom {
             return Scroll::Bottom;
         }

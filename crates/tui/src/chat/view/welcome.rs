@@ -42,6 +42,13 @@ impl Painter<'_> {
         }
         if let Some(room) = &chat.room {
             return match room.info.role {
+                _ if chat.is_preview() && chat.last_seq == Seq::ZERO => {
+                    format!("{name} is not loaded yet")
+                }
+                _ if chat.is_preview() && chat.first() > Seq::FIRST => {
+                    "Earlier messages are hidden".to_owned()
+                }
+                _ if chat.is_preview() => format!("Start of {name}"),
                 // Only the system message about its creation is hidden.
                 role if role.is_present()
                     && chat.is_group()

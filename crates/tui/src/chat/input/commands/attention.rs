@@ -81,6 +81,9 @@ pub(super) fn mark_unread(model: &mut Model, count: &str) -> Outcome {
         }
     };
     let chat = model.chats.current_mut().ok_or("No conversation is open")?;
+    if chat.is_preview() {
+        return Err(format!("You have not joined {}, so nothing is unread there", chat.title));
+    }
     let again =
         chat.last_read(model.me, count).ok_or("There are no read messages from others here")?;
     chat.read.mark.set(again);

@@ -16,8 +16,8 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    Outcome, downloads, groups, help, list, presence, queue, responses, search, seen_mentions,
-    sending, switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
+    Outcome, downloads, groups, help, list, presence, previews, queue, responses, search,
+    seen_mentions, sending, switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -61,7 +61,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
     match call {
         Call::Msg { name, text } => msg(model, name, text, effects)?,
         Call::Group { names } => group(model, names, "", effects)?,
-        Call::Switch { name } => switch(model, name)?,
+        Call::Switch { name } => switch(model, name, effects)?,
         Call::Unread => urgent::open_next(model),
         Call::Older => navigation::scroll_page_up(model),
         Call::MarkUnread { count } => attention::mark_unread(model, count)?,
@@ -189,8 +189,9 @@ fn group(model: &mut Model, list: &str, text: &str, effects: &mut Vec<Effect>) -
     groups::open(model, names?, text, effects)
 }
 
-/// A whole name wins, then a number of the list, then the best match of a part.
-fn switch(model: &mut Model, name: &str) -> Outcome {
+/// A whole name wins, then a number of the list, then the best match of a part. Any other room
+/// opens without being joined.
+fn switch(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> Outcome {
     if name.is_empty() {
         switcher::open(model, "");
         return Ok(());
@@ -202,6 +203,9 @@ fn switch(model: &mut Model, name: &str) -> Outcome {
         None => {
             let numbered = name.parse().ok().and_then(|number| model.chats.nth(number));
             let found = numbered.map(|chat| chat.key).or_else(|| switcher::best(model, name));
+            if found.is_none() && name.starts_with('#') {
+                return previews::open_named(model, name, None, effects);
+            }
             found.ok_or(format!("No conversation {name:?}. /msg NAME starts one"))?
         }
     };

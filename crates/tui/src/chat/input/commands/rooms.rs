@@ -298,6 +298,11 @@ pub(super) fn close(model: &mut Model, name: &str, effects: &mut Vec<Effect>) ->
     if !chat.is_group() && chat.role().is_some_and(|role| role > RoomRole::None) {
         return leave(model, name, "", effects);
     }
+    if chat.is_preview() && chat.draft.is_empty() && model.chats.is_open(key) {
+        navigation::close(model);
+        return Ok(());
+    }
+    let chat = named::chat_mut(model, name)?;
     if !chat.own.pending.is_empty() {
         return Err(format!("Messages to {} are not sent yet. /queue lists them", chat.title));
     }

@@ -2,7 +2,7 @@
 
 use crate::chat::effect::{Destination, Effect};
 use crate::chat::input::{
-    Outcome, downloads, inspect, jump, message_actions, message_links, selection, sending,
+    Outcome, downloads, inspect, message_actions, message_links, previews, selection, sending,
 };
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::targets::{self, Openable, Usual};
@@ -42,12 +42,16 @@ pub(super) fn open(
 }
 
 /// Goes to a message by its link, its ID, or the reference in its details, such as `#ops/812`.
+/// A room that the user is not in opens without being joined, at its end if the number is missing.
 pub(super) fn go(model: &mut Model, position: &str, effects: &mut Vec<Effect>) -> Outcome {
     if let Some(link) = MessageLink::parse_or_id(position) {
         return message_links::follow(model, link, effects);
     }
     if position.contains("://") {
         return Err("That is no link to a message, or a part of it is missing".to_owned());
+    }
+    if position.starts_with('#') && !position.contains('/') {
+        return previews::open_named(model, position, None, effects);
     }
     let (name, seq) = position.rsplit_once('/').unwrap_or(("", position));
     let seq: Seq = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
@@ -56,7 +60,11 @@ pub(super) fn go(model: &mut Model, position: &str, effects: &mut Vec<Effect>) -
         name => chat.title.eq_ignore_ascii_case(name.strip_prefix('@').unwrap_or(name)),
     };
     let found = model.chats.iter().find(named).and_then(|chat| chat.id);
-    jump::to_message(model, found.ok_or(format!("No conversation {name:?}"))?, seq)
+    match found {
+        Some(id) => previews::go_to_message(model, id, seq, effects),
+        None if name.starts_with('#') => previews::open_named(model, name, Some(seq), effects),
+        None => Err(format!("No conversation {name:?}")),
+    }
 }
 
 /// Selects a message and shows what is known about it.

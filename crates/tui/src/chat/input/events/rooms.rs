@@ -1,13 +1,14 @@
 //! Applies what a server reports about a room and the user's role in it.
 
 use super::members::find_user;
+use crate::chat::input::previews::{self, Denial};
 use crate::chat::input::{groups, navigation};
 use crate::chat::model::conversation::room;
 use crate::chat::model::notices::notice;
 use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{Chat, ChatKey, Model, Room};
 use crate::chat::view::hints::invitation_offer;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{Seq, UserId};
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::Connection;
 use rustchat_wire::message::{ConversationInfo, RoomInfo};
@@ -23,6 +24,11 @@ impl Chat {
             self.roster.set_members(info.members);
         }
         let read = room::read_to(&room.info);
+        if room.info.is_readable() && self.preview.take().is_some() {
+            // A preview has no read marker, and has missed the messages since its last poll.
+            self.read.upto = Seq::ZERO;
+            self.reload_threads();
+        }
         let ahead = self.read.upto;
         self.room = Some(room);
         let first = self.first();
@@ -101,12 +107,16 @@ fn on_ended(model: &mut Model, key: ChatKey) {
 /// until another conversation is opened.
 fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
     let Some(chat) = model.chats.by_key_mut(key) else { return };
+    let has_ended = chat.room.as_ref().is_some_and(|room| room.has_ended);
+    if chat.is_preview() && (has_ended || role == RoomRole::Banned) {
+        let denial = if has_ended { Denial::Hidden } else { Denial::Banned };
+        return previews::revoke(model, key, denial);
+    }
     let last_seq = chat.last_seq;
     let room = chat.room.get_or_insert_default();
     let before = std::mem::replace(&mut room.info.role, role);
     room.info.invitation = None;
     room.listed = true;
-    let has_ended = room.has_ended;
     chat.set_read(model.me, last_seq);
     chat.read.line = None;
     if before != role {
@@ -144,4 +154,7 @@ pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
         }
     }
     gone.into_iter().for_each(|key| on_left(model, key, RoomRole::None));
+    if is_ready {
+        previews::restore_drafts(model);
+    }
 }

@@ -4,7 +4,6 @@
 use super::pages;
 use crate::chat::effect::Effect;
 use crate::chat::effects::requests::History;
-use crate::chat::model::conversation::viewport::ThreadState;
 use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{Chat, ChatKey, Model, PageRequest, Scroll};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
@@ -34,10 +33,7 @@ pub(super) fn on_skipped(model: &mut Model, id: ConversationId, seqs: SeqRange) 
         chat.unload(seqs.to.next());
         chat.recount(model.me);
     }
-    chat.thread_sizes.invalidate();
-    if let Some(thread) = &mut chat.viewport.thread {
-        thread.state = ThreadState::Unasked;
-    }
+    chat.reload_threads();
     if let Some(room) = &mut chat.room {
         // Members may have joined or left.
         room.asked = false;

@@ -28,7 +28,7 @@ impl Chat {
     pub(crate) fn mentions(&self) -> u64 {
         let Some(room) = &self.room else { return 0 };
         let count = match self.attention.has_details {
-            _ if !self.is_readable() => 0,
+            _ if !self.is_live() => 0,
             true => self.mentions_after(self.read.upto),
             false => room.mentions + self.mentions_after(room.counted_to),
         };

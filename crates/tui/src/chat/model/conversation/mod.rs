@@ -14,6 +14,7 @@ pub(crate) mod own;
 mod pages;
 pub(crate) mod paging;
 mod pins;
+pub(crate) mod preview;
 pub(crate) mod read_state;
 mod replies;
 pub(super) mod reply_counts;
@@ -32,6 +33,7 @@ use notices::Notices;
 use own::{OwnMessages, UnsentCounts};
 use paging::Paging;
 use pins::Pins;
+use preview::Preview;
 use read_state::ReadState;
 use reply_counts::ThreadSizes;
 use room::Room;
@@ -117,6 +119,8 @@ pub(crate) struct Chat {
     pub peer: Option<UserId>,
     /// `None` for a direct conversation.
     pub room: Option<Room>,
+    /// Set while the user reads the room without having joined it.
+    pub preview: Option<Preview>,
     /// The name of the other member or the room, while nothing else is known.
     pub unresolved: Option<UnresolvedName>,
     /// Untrusted text: make it printable before it is shown.
@@ -198,6 +202,9 @@ impl Chat {
 
     /// Messages from others that the user has not read.
     pub(crate) const fn unread(&self) -> u64 {
+        if self.is_preview() {
+            return 0;
+        }
         let above = self.last_seq.since(self.read.upto).saturating_sub(self.read.quiet);
         above.saturating_add(self.read.mark.get().count)
     }
@@ -215,9 +222,10 @@ impl Chat {
         self.set_read(me, self.paging.removed_upto);
     }
 
-    /// Whether the user gets the messages: as a member, or with an invitation that allows that.
+    /// Whether the user gets the messages: as a member, with an invitation that allows that, or in
+    /// a preview.
     pub(crate) fn is_readable(&self) -> bool {
-        self.room.as_ref().is_none_or(|room| room.info.is_readable())
+        self.is_live() || self.is_preview()
     }
 
     /// Whether the user may pin messages. Old servers do not report that, so any member may try.
@@ -259,6 +267,9 @@ impl Chat {
     }
 
     pub(crate) fn recipient(&self) -> Option<Recipient> {
+        if self.is_preview() {
+            return None;
+        }
         if !self.is_joined() {
             // The client joins a room that it knows by name.
             return Some(Recipient::Named(self.name().to_owned()));

@@ -21,6 +21,12 @@ impl Chat {
         })
     }
 
+    /// Whether a message is missing, and an answer is awaited that may bring it.
+    pub(crate) fn is_loading(&self, seq: Seq) -> bool {
+        let exists = (self.first()..=self.last_seq).contains(&seq);
+        exists && self.paging.is_fetching() && !self.messages.contains_key(&seq)
+    }
+
     /// The highest sequence number that is not loaded; 0 if all are.
     fn last_missing(&self) -> Seq {
         let gaps = self.messages.gaps(Seq::FIRST..self.last_seq.next());
