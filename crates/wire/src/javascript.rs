@@ -42,6 +42,7 @@ const KINDS: &[BodyKind] = {
 };
 const CODES: &[Refusal] = &[
     Refusal::NoSuchUser,
+    Refusal::NoSuchConversation,
     Refusal::NotMember,
     Refusal::UnknownDevice,
     Refusal::BadCredentials,

@@ -20,15 +20,13 @@ import { fetchPage } from "./history.js";
 export const POLL_MS = 3000;
 /** After more new messages than this, only those that are displayed are fetched again. */
 export const MOST_FETCHED = 200n;
-/** The servers' code for a room that is private or does not exist. */
-const NO_SUCH_CONVERSATION = 4;
 /** An ID has 64 bits. */
 const ROOM_KEY = /^room-([1-9]\d{0,19})$/;
 const MOST_ID = 2n ** 64n - 1n;
 
 /** @type {(error: unknown) => Denial | undefined} */
 export function denialOf(error) {
-  if (hasCode(error, NO_SUCH_CONVERSATION)) return "private";
+  if (hasCode(error, Code.NO_SUCH_CONVERSATION)) return "private";
   if (hasCode(error, Code.NOT_MEMBER)) return "no history";
   return hasCode(error, Code.BANNED) ? "banned" : undefined;
 }
