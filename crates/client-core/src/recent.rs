@@ -140,6 +140,8 @@ impl RecentCache {
             }
             ClientEvent::Messages(run) => cache.record_run(run),
             ClientEvent::Skipped { conversation, seqs } => {
+                // The skipped messages may have deleted any text in the file.
+                cache.needs_rewrite = true;
                 cache.record(skip_record(*conversation, *seqs));
             }
             ClientEvent::Marked(mark) => cache.record_mark(*mark),
@@ -274,6 +276,12 @@ impl RecentState {
 
     /// Like `record`, but splits the run into records of limited size.
     fn record_run(&mut self, run: &Run) {
+        // Nothing would report deletions in a room that the user only reads without joining.
+        if !self.chats.contains_key(&run.conversation) {
+            return;
+        }
+        // The file also has texts that are no longer in memory, and this may delete one of them.
+        self.needs_rewrite |= run.bodies.iter().any(|body| body.kind == BodyKind::Deletion);
         let mut offset = 0;
         while offset < run.bodies.len() {
             let mut size = 0;
@@ -313,8 +321,6 @@ impl RecentState {
         let oldest = chat.runs.front().map(|run| run.first_seq);
         let earlier = chat.lacking().map(|lacking| lacking.from).or(oldest);
         chat.skipped = Some(SeqRange::new(earlier.unwrap_or(seqs.from).min(seqs.from), seqs.to));
-        // The texts must be removed from the file, too.
-        self.needs_rewrite |= !chat.runs.is_empty();
         self.bytes -= chat.runs.drain(..).map(|run| memory_of(&run)).sum::<usize>();
     }
 
@@ -323,6 +329,7 @@ impl RecentState {
             // The user has left the room.
             if let Some(chat) = self.chats.remove(&info.id) {
                 self.bytes -= chat.runs.iter().map(memory_of).sum::<usize>();
+                self.needs_rewrite = true;
             }
         } else if let Some(chat) = self.chats.get_mut(&info.id) {
             chat.info = info;

@@ -324,3 +324,40 @@ fn a_deleted_text_leaves_the_cache_and_its_file() {
     assert!(!file.windows(6).any(|part| part == b"secret"));
     assert_eq!(texts(&open(&path, 1), 1).len(), 5);
 }
+
+#[test]
+fn the_file_keeps_no_text_whose_deletion_the_cache_could_miss() {
+    let secret = |id, seq| Run { bodies: vec![Body::text("secret")], ..run(id, seq, 1) };
+    let deletion = |seq| Run { bodies: vec![Body::deletion(secret(1, 1).id(0))], ..run(1, seq, 1) };
+    let cases: [(&str, &dyn Fn(&RecentCache)); 4] = [
+        ("a room that was not joined", &|recent| recent.record_history(&[secret(2, 1)])),
+        ("a room that was left", &|recent| {
+            recent.record(&ClientEvent::Messages(secret(1, 1)));
+            recent.flush();
+            recent.record(&ClientEvent::Conversation(room(1, RoomRole::Banned)));
+        }),
+        ("a message that newer ones have displaced", &|recent| {
+            recent.record(&ClientEvent::Messages(secret(1, 1)));
+            recent.record(&ClientEvent::Messages(run(1, 2, 150)));
+            recent.flush();
+            recent.record(&ClientEvent::Messages(deletion(152)));
+        }),
+        ("an old page", &|recent| {
+            recent.record(&ClientEvent::Messages(run(1, 500, 1)));
+            recent.record_history(&[secret(1, 1)]);
+            recent.flush();
+            recent.record(&ClientEvent::Messages(deletion(501)));
+        }),
+    ];
+    for (case, act) in cases {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("recent");
+        let recent = open(&path, 1);
+        recent.record(&ClientEvent::Conversation(room(1, RoomRole::Member)));
+        recent.flush();
+        act(&recent);
+        recent.flush();
+        let file = std::fs::read(&path).unwrap();
+        assert!(!file.windows(6).any(|part| part == b"secret"), "{case}");
+    }
+}
