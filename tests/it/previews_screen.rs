@@ -10,6 +10,7 @@ const CTRL_S: &str = "\x13";
 const CTRL_T: &str = "\x14";
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_unjoined_room_is_found_read_and_exported_until_it_turns_private() {
     let cluster = Cluster::start(1);
     cluster.leader();

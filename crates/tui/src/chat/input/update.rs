@@ -221,6 +221,10 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
         window.at_bottom && !chat.lacks_preview_end() && (chat.unread() == 0 || has_end)
     };
     let bottom = chat.viewport.scroll == Scroll::Bottom || shows_end(frame.window(chat));
+    let shows_skipped = chat.read.first_skipped().is_some_and(|seq| {
+        let window = frame.window(chat);
+        window.top.seq <= seq && !window.has_gap_after(seq.previous()) && !model.is_covered()
+    });
     let lacks = ready && !chat.is_fully_loaded();
     let view =
         lacks.then(|| (frame.window(chat), chat.paging.may_fetch(now_ms).then(|| frame.gap(chat))));
@@ -239,6 +243,9 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     let is_reading = touched && model.editor().text().is_empty();
     seen_mentions::watch(model, is_reading || model.has_seen(key));
     let Some(chat) = model.chats.current_mut() else { return effects };
+    if shows_skipped {
+        chat.read.on_skipped_shown();
+    }
     if bottom {
         chat.viewport.scroll = Scroll::Bottom;
         if seen && !chat.needs_input(model.me) {
@@ -252,7 +259,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
 }
 
 /// Moves the read marker to the last message, unless that is not loaded and so was not seen. The
-/// marker stops before a mention that the user has not seen.
+/// marker stops before a mention or a skipped message that the user has not seen.
 fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
     let last = chat.last_seq;
     if chat.is_preview() || chat.read.upto >= last || !chat.messages.contains_key(&last) {
@@ -262,8 +269,8 @@ fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
     if chat.unread() == 0 && chat.messages.shown(chat.read.upto + 1..).all(|(_, m)| m.is_quiet()) {
         return None;
     }
-    let unseen = chat.unread_mentions().next();
-    let read = unseen.map_or(last, |mention| mention.previous());
+    let unseen = chat.unread_mentions().take(1).chain(chat.read.first_skipped()).min();
+    let read = unseen.map_or(last, |seq| seq.previous());
     let has_moved = read > chat.read.upto;
     chat.set_read(me, read);
     if let Some(first) = unseen {

@@ -225,3 +225,28 @@ fn the_newest_skipped_messages_are_loaded_later_in_the_background() {
     }
     assert_eq!(loaded(&b), (901, 100, 997));
 }
+
+#[test]
+fn messages_that_are_skipped_under_the_view_stay_unread_until_the_user_goes_there() {
+    let mut stored = Stored(Vec::new());
+    stored.extend(3, &[]);
+    let mut b = Bench::new(100, 24, 3);
+    b.keys("alt+1");
+    stored.serve(&mut b);
+    b.keys("end");
+    let read = |b: &Bench| b.model.chats.current().unwrap().read.upto;
+    assert_eq!(read(&b), Seq(3));
+    stored.extend(1_000, &[]);
+    skip(&mut b, &stored, 4, 900);
+    stored.serve(&mut b);
+    b.keys("x backspace end");
+    shows(&b, "message 1000.");
+    shows(&b, "↑ 997 unread");
+    assert_eq!(read(&b), Seq(3));
+    b.keys("f6");
+    stored.serve(&mut b);
+    shows(&b, "message 4.");
+    b.keys("end");
+    stored.serve(&mut b);
+    assert_eq!(read(&b), Seq(1_000));
+}

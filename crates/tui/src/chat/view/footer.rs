@@ -81,15 +81,17 @@ impl Painter<'_> {
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)
     }
 
-    /// Points to the unread mentions that are further up.
+    /// Points to the unread mentions or skipped messages that are further up.
     fn above(&self, chat: &Chat, window: &Window) -> Option<(String, Role)> {
         let is_above = |seq: &Seq| *seq <= window.top.seq && !window.mentions.contains(seq);
         let count = chat.unread_mentions().filter(is_above).count();
         let key = self.model.settings.keymap.first_key(Action::FirstUnread);
         let key = key.map(|key| format!(": {key}")).unwrap_or_default();
-        let is_shown = count > 0 && chat.viewport.thread.is_none();
-        let count = chat.mention_label(count as u64);
-        is_shown.then(|| (format!("↑ @{count} unread{key}"), Role::Unread))
+        let count = match count {
+            0 => chat.read.first_skipped().filter(is_above).map(|_| chat.unread().to_string())?,
+            mentions => format!("@{}", chat.mention_label(mentions as u64)),
+        };
+        chat.viewport.thread.is_none().then(|| (format!("↑ {count} unread{key}"), Role::Unread))
     }
 
     /// Says what is further down, while the user has scrolled up.

@@ -33,6 +33,9 @@ pub(super) fn on_skipped(model: &mut Model, id: ConversationId, seqs: SeqRange) 
         chat.unload(seqs.to.next());
         chat.recount(model.me);
     }
+    if open == Some(key) && chat.viewport.scroll == Scroll::Bottom {
+        chat.read.on_skipped(seqs);
+    }
     chat.reload_threads();
     if let Some(room) = &mut chat.room {
         // Members may have joined or left.

@@ -5,6 +5,7 @@ use super::attention::Notified;
 use super::pins::Pins;
 use super::read_state::UnreadAgain;
 use rustchat_chat::ids::Seq;
+use rustchat_chat::limits;
 use rustchat_chat::rows::{Notify, RoomRole};
 use rustchat_wire::message::Details;
 
@@ -37,7 +38,13 @@ impl Chat {
 
     /// A number of unread mentions for display, with a `+` if some may not be listed.
     pub(crate) fn mention_label(&self, count: u64) -> String {
-        format!("{count}{}", if self.attention.has_unlisted_mentions { "+" } else { "" })
+        // Without details, as in the offline cache, only the description's capped count is known.
+        let is_capped = !self.attention.has_details
+            && self.room.as_ref().is_some_and(|room| room.mentions >= limits::ROOM_MENTIONS as u64);
+        format!(
+            "{count}{}",
+            if is_capped || self.attention.has_unlisted_mentions { "+" } else { "" }
+        )
     }
 
     /// Unread mentions after this message.

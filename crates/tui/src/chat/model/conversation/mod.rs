@@ -15,6 +15,7 @@ mod pages;
 pub(crate) mod paging;
 mod pins;
 pub(crate) mod preview;
+mod previewing;
 pub(crate) mod read_state;
 mod replies;
 pub(super) mod reply_counts;

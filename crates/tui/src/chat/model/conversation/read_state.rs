@@ -2,7 +2,7 @@
 
 use super::synced::Synced;
 use super::viewport::Scroll;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{Seq, SeqRange};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default)]
@@ -13,6 +13,24 @@ pub(crate) struct ReadState {
     pub(super) quiet: u64,
     pub line: Option<UnreadLine>,
     pub mark: Synced<UnreadAgain>,
+    /// The first message that the server has skipped while the view followed the end. The user has
+    /// not chosen to pass it, so it stays unread until they go there.
+    skipped: Option<Seq>,
+}
+
+impl ReadState {
+    pub(crate) fn first_skipped(&self) -> Option<Seq> {
+        self.skipped.filter(|seq| *seq > self.upto)
+    }
+
+    pub(crate) fn on_skipped(&mut self, seqs: SeqRange) {
+        let first = Some(seqs.from.max(self.upto.next())).filter(|first| *first <= seqs.to);
+        self.skipped = self.first_skipped().or(first);
+    }
+
+    pub(crate) const fn on_skipped_shown(&mut self) {
+        self.skipped = None;
+    }
 }
 
 /// The line `── n new ──`.
