@@ -38,3 +38,19 @@ test("a backlog in a direct conversation", ONLY_CHROMIUM, async (t) => {
     await becomes(() => tab.text(".timeline"), /line 2 and so on/);
   });
 });
+
+test("the newest messages can be reached from a mention in the middle of a backlog", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const tab = await Tab.join(t, cluster, "alice");
+  await tab.goTo("#ops");
+  const url = tab.page.url();
+  await tab.page.goto("about:blank");
+  const urgent = "[!urgent] @alice the disk is full";
+  await cluster.send("bob", "#ops", [...numbered("early", 300), urgent, ...numbered("late", 600)]);
+  await tab.page.goto(url);
+  await becomes(() => tab.text(".timeline"), /the disk is full/);
+  await tab.click(".to-newest");
+  await becomes(() => tab.text(".timeline"), /late 600/);
+  await becomes(() => tab.count(".to-newest"), 0);
+  assert.match(await tab.text(".to-end.up"), /\d{3} new/);
+});

@@ -67,7 +67,7 @@ export class ConversationView {
     };
     const timeline = (this.timeline = new TimelineView(this.#context));
     const header = (this.#header = new ConversationHeader(this.#context));
-    composer.onSent = () => timeline.position.showSent();
+    composer.onSent = () => timeline.position.skipToEnd();
     composer.onEditLast = () => timeline.list.editLast();
     composer.onSelectLast = () => timeline.list.selectLast();
     // A thread whose part is still loading would take the focus in the middle of a sentence.

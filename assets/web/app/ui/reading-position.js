@@ -119,8 +119,8 @@ export class ReadingPosition {
     this.#timeline.show();
   }
 
-  /** Shows the user's new message. The unread messages on the way to it stay unread. */
-  showSent() {
+  /** Shows the newest message. The unread messages on the way to it stay unread. */
+  skipToEnd() {
     this.showEnd();
     this.#isAutoScrolled = true;
   }

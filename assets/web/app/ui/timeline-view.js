@@ -112,14 +112,20 @@ export class TimelineView {
     const click = () => (isToUnread ? position.showUnread() : position.showEnd());
     const seq = position.nextMention;
     const toMention = seq !== undefined && (() => position.goTo({ seq }));
-    const props = { isShown, isPastUnread, isToUnread, click, toMention, count: this.#count };
-    render(this.#toEnd, props, ({ isShown, isPastUnread, isToUnread, click, toMention, count }) => {
+    // Between the first unread message and the end, the other button leads up.
+    const toNewest = isPastUnread && isFarFromEnd && (() => position.skipToEnd());
+    const count = this.#count;
+    const props = { isShown, isPastUnread, isToUnread, click, toMention, toNewest, count };
+    render(this.#toEnd, props, (drawn) => {
+      const { isShown, isPastUnread, isToUnread, click, toMention, toNewest, count } = drawn;
       const label = isToUnread ? "Go to the first unread message" : "Go to the newest messages";
       const go = iconButton("down", label, click, count);
       go.classList.add("to-end", isPastUnread ? "up" : "down");
       const mention = toMention && iconButton("mention", "Go to the next mention", toMention);
       if (mention) mention.classList.add("to-mention");
-      return [mention, isShown && go];
+      const newest = toNewest && iconButton("down", "Go to the newest messages", toNewest);
+      if (newest) newest.classList.add("to-newest");
+      return [mention, isShown && go, newest];
     });
     this.#count.hidden = unread === 0;
     render(this.#count, { unread }, ({ unread }) => [`${unread.toLocaleString()} new`]);
