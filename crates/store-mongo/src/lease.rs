@@ -18,19 +18,24 @@ use tokio_util::sync::CancellationToken;
 #[derive(Clone)]
 pub(super) struct FatalError {
     first: Arc<watch::Sender<Option<StoreError>>>,
+    closed: CancellationToken,
 }
 
 impl FatalError {
-    pub(super) fn new() -> Self {
-        Self { first: Arc::new(watch::Sender::new(None)) }
+    pub(super) fn new(closed: CancellationToken) -> Self {
+        Self { first: Arc::new(watch::Sender::new(None)), closed }
     }
 
     /// Records a fatal error, if it is the first, and returns it.
     pub(super) fn note(&self, error: StoreError) -> StoreError {
         self.first.send_if_modified(|first| {
             let is_first = first.is_none();
-            if is_first {
+            // When this process reopens the database, the closed store's late writes are rejected
+            // as if another process had taken over.
+            if is_first && !self.closed.is_cancelled() {
                 tracing::error!(%error, "the store has stopped");
+            }
+            if is_first {
                 *first = Some(error.clone());
             }
             is_first

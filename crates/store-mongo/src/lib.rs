@@ -112,10 +112,10 @@ impl Mongo {
     async fn start(db: Arc<Db>, node: &Document, asked: BootTime) -> Result<Self, StoreError> {
         let read = documents::FieldReader { collection: fields::NODE, document: node };
         let epoch = read.number("epoch")?;
-        let fatal = FatalError::new();
+        let closed = CancellationToken::new();
+        let fatal = FatalError::new(closed.clone());
         let lease = Arc::new(Lease::new(epoch, asked));
         let committed = Arc::new(Mutex::new(read.get("committed")?));
-        let closed = CancellationToken::new();
         let tasks = TaskTracker::new();
         // The lease must be renewed from here on, however long the rest takes.
         let shared = Arc::clone(&committed);
