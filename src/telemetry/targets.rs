@@ -24,6 +24,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat_net::listener", "rustchat::server::bind"),
     ("rustchat_net::tls", "rustchat::tls"),
     ("rustchat_os::priority", "rustchat::priority"),
+    ("rustchat_os::threads", "rustchat::threads"),
     ("rustchat_raft", "rustchat::raft"),
     ("rustchat_raft::forwarding", "rustchat::raft::batching"),
     ("rustchat_raft::leader_transfer", "rustchat::raft::conditions"),

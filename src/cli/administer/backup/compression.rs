@@ -58,7 +58,7 @@ impl<R: Read> Read for Decompressed<R> {
             // The decoder's kind. No error of the operating system has it.
             ErrorKind::Other => io::Error::new(
                 ErrorKind::InvalidData,
-                format!("it cannot be decompressed: {error}"),
+                format!("it cannot be decompressed ({error}): try `zstd --decompress` on it"),
             ),
             _ => error,
         })
