@@ -6,8 +6,9 @@ use fjall::{AbstractTree as _, Database, KeyspaceCreateOptions};
 /// Bytes for each processor. `fjall` divides them into four parts, each of which must hold the
 /// largest filter of a history that 0.1.0 has created: about 2 MiB.
 const BYTES_PER_CORE: u64 = 16 << 20;
-/// The limit for all later histories, whose filters are split into small blocks.
-const MAX_BYTES: u64 = 32 << 20;
+/// The limit for all later histories, whose filters are split into small blocks. With glibc, each
+/// thread that scans can retain this much, because its arena keeps the evicted blocks' memory.
+const MAX_BYTES: u64 = 16 << 20;
 
 /// Opens a database with `open`, which gets the size of the cache in bytes.
 pub(super) fn open_sized(
