@@ -327,9 +327,10 @@ fn a_deleted_text_leaves_the_cache_and_its_file() {
 
 #[test]
 fn the_file_keeps_no_text_whose_deletion_the_cache_could_miss() {
+    type Steps<'a> = &'a dyn Fn(&RecentCache);
     let secret = |id, seq| Run { bodies: vec![Body::text("secret")], ..run(id, seq, 1) };
     let deletion = |seq| Run { bodies: vec![Body::deletion(secret(1, 1).id(0))], ..run(1, seq, 1) };
-    let cases: [(&str, &dyn Fn(&RecentCache)); 4] = [
+    let cases: [(&str, Steps<'_>); 4] = [
         ("a room that was not joined", &|recent| recent.record_history(&[secret(2, 1)])),
         ("a room that was left", &|recent| {
             recent.record(&ClientEvent::Messages(secret(1, 1)));

@@ -137,6 +137,9 @@ impl Indexer {
             }
             self.add(id, seqs).await?;
         }
+        // The last step may have filled the buffer.
+        self.make_room();
+        self.publish();
         Ok(())
     }
 

@@ -4,8 +4,8 @@
 //! messages that the index lacks. An index that is incomplete, or still has the words of deleted
 //! messages, therefore never changes a result, and may be deleted at any time.
 //!
-//! New messages go into a [`Buffer`] in memory. A full buffer is written as an immutable
-//! [`Segment`]. After a restart, the buffer is filled from the store again.
+//! New messages go into a `Buffer` in memory. A full buffer is written as an immutable
+//! `Segment`. After a restart, the buffer is filled from the store again.
 
 mod buffer;
 mod candidates;
