@@ -4,6 +4,7 @@
 //! next process repeats them.
 
 use super::backlog::{StateChange, StateWriter};
+use super::batches::MessageBatches;
 use super::db::Db;
 use super::directory::Directory;
 use super::documents::{self, exports, messages, rooms};
@@ -103,11 +104,18 @@ impl Flush {
         self.fatal.check()?;
         let Some(last) = steps.last() else { return Ok(()) };
         steps.iter().flat_map(|step| &step.writes).for_each(|write| names.learn(write));
-        let messages = messages_of(steps, names)?;
+        let messages = async {
+            let rows = steps.iter().flat_map(|step| &step.rows);
+            let mut batches = MessageBatches::of(rows, Some(names));
+            while let Some(documents) = batches.next()? {
+                self.put_messages(documents).await?;
+            }
+            Ok(())
+        };
         let hashes = hashes_of(steps);
         let exports = exports::documents_in(steps.iter().flat_map(|step| &step.rows))?;
         futures::future::try_join3(
-            self.put_messages(messages),
+            messages,
             fence::put(&self.db, &self.lease, EXPORTS, exports),
             fence::put(&self.db, &self.lease, HASHES, hashes),
         )
@@ -261,31 +269,6 @@ pub(super) fn newest<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<Row> {
         newest.insert((row.table, row.key.clone()), row.value.clone());
     }
     newest.into_iter().map(|((table, key), value)| Row { table, key, value }).collect()
-}
-
-/// The documents of all messages in rows of history, with names if they are known already.
-pub(super) fn messages_in<'a>(
-    rows: impl Iterator<Item = &'a Row>,
-    names: Option<&Directory>,
-) -> Result<Vec<Document>, StoreError> {
-    let mut all = Vec::new();
-    for row in rows.filter(|row| row.table == Table::History) {
-        let (runs, entry) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
-        let senders =
-            runs.iter().flat_map(|run| run.bodies.iter().map(|_| (run.conversation, run.sender)));
-        let documents = messages::documents(&runs, entry);
-        for (mut document, (conversation, sender)) in documents.into_iter().zip(senders) {
-            if let Some(names) = names {
-                messages::address(&mut document, conversation, sender, names);
-            }
-            all.push(document);
-        }
-    }
-    Ok(all)
-}
-
-fn messages_of(steps: &[Arc<StateChange>], names: &Directory) -> Result<Vec<Document>, StoreError> {
-    messages_in(steps.iter().flat_map(|step| &step.rows), Some(names))
 }
 
 fn hashes_of(steps: &[Arc<StateChange>]) -> Vec<Document> {

@@ -1,6 +1,7 @@
 //! Reads history: pages of a conversation, matches of a search, a device's message by its number,
 //! and exports to another cluster.
 
+use super::batches::PageBudget;
 use super::changes::{Changes, IDS_PER_QUERY};
 use super::db::Db;
 use super::documents::exports;
@@ -227,7 +228,7 @@ fn extend<K>(page: &mut Vec<(K, Bytes)>, newer: Vec<(K, Bytes)>, max_bytes: usiz
 /// Encoded values, each with its first seq or position, and whether there may be more.
 type Values<K> = (Vec<(K, Bytes)>, bool);
 
-/// Returns the valid history values that contain some of `seqs`, until `max_bytes` are reached
+/// Returns the valid history values that contain some of `seqs`, until the page is full
 /// (at least one). Values are never split. Also returns whether there may be more.
 async fn history(
     db: &Db,
@@ -286,14 +287,14 @@ async fn history(
 
 /// Detects the end of a page: the first document of a new value after the page is full.
 fn past_the_page(to: Seq, max_bytes: usize) -> impl FnMut(&Document) -> bool + Send {
-    let mut bytes = 0;
+    let mut budget = PageBudget::new(max_bytes);
     let mut value = None;
     move |document| {
         // Ignored here: the error is reported when the values are built.
         let Ok(position) = messages::position_of(document) else { return false };
         let next = value.replace(position.first).is_some_and(|before| before != position.first);
-        let full = position.seq > to || bytes >= max_bytes;
-        bytes += body_bytes(document);
+        let full = position.seq > to || budget.is_full();
+        budget.add(body_bytes(document));
         (next && full) || position.first > to
     }
 }
@@ -332,7 +333,7 @@ fn values(
 }
 
 /// Returns the valid messages with these seqs that match, and the first seq that was
-/// searched. If they have more than `max_bytes`, only a part of the newest ones is searched.
+/// searched. If they do not fit into a page, only a part of the newest ones is searched.
 async fn find(
     db: &Db,
     valid: ValidRange,
@@ -341,35 +342,28 @@ async fn find(
     filter: &HistoryFilter,
     max_bytes: usize,
 ) -> Result<(Vec<Run>, Seq), StoreError> {
-    let SeqRange { mut from, to } = seqs;
-    loop {
-        let first = messages::key(conversation, from);
-        let last = messages::key(conversation, to);
-        let mut query = doc! { "_id": { "$gte": first, "$lte": last }, "entry": { "$lte": int(valid.upto.0) },
-            "text": text_filter(filter.pattern()),
-        };
-        if let Some(sender) = filter.sender() {
-            query.insert("from_id", sender.to_string());
-        }
-        let mut bytes = 0;
-        let is_alone = from == to;
-        let until = |document: &Document| {
-            bytes += body_bytes(document) + MESSAGE_BYTES;
-            bytes > max_bytes && !is_alone
-        };
-        let (found, cut) = valid.find(db, MESSAGES, query, "_id", until).await?;
-        if cut {
-            // Too many matches: search only the newer half.
-            from = to - to.since(from) / 2;
-            continue;
-        }
-        let mut runs = Vec::new();
-        let mut space = String::new();
-        for document in &found {
-            runs.extend(filter.matches(messages::alone(document)?, &mut space));
-        }
-        return Ok((runs, from));
+    let mut query = valid.only(doc! {
+        "_id": messages::keys(conversation, seqs), "text": text_filter(filter.pattern()),
+    });
+    if let Some(sender) = filter.sender() {
+        query.insert("from_id", sender.to_string());
     }
+    let mut budget = PageBudget::new(max_bytes);
+    let until = |document: &Document| {
+        budget.add(body_bytes(document) + MESSAGE_BYTES);
+        budget.is_full()
+    };
+    let (newest_first, cut) = db.find_backwards_until(MESSAGES, query, until).await?;
+    let from = match newest_first.last() {
+        Some(oldest) if cut => messages::position_of(oldest)?.seq,
+        _ => seqs.from,
+    };
+    let mut runs = Vec::new();
+    let mut space = String::new();
+    for document in newest_first.iter().rev() {
+        runs.extend(filter.matches(messages::alone(document)?, &mut space));
+    }
+    Ok((runs, from))
 }
 
 /// Lets the database leave out texts without a part of the words. Texts with letters beyond ASCII
@@ -413,13 +407,13 @@ async fn exports(
     };
     let first = exports::position_of(&head)?.first;
     let from_here = doc! { "_id": { "$gte": key(first), "$lte": key(u64::MAX) } };
-    let mut bytes = 0;
+    let mut budget = PageBudget::new(max_bytes);
     let mut value = None;
     let until = |document: &Document| {
         let Ok(position) = exports::position_of(document) else { return false };
         let next = value.replace(position.first).is_some_and(|before| before != position.first);
-        let full = bytes >= max_bytes;
-        bytes += export_bytes(document);
+        let full = budget.is_full();
+        budget.add(export_bytes(document));
         next && full
     };
     let (found, cut) = valid.find(db, EXPORTS, from_here, "_id", until).await?;

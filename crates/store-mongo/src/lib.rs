@@ -11,6 +11,7 @@
 mod applied;
 mod aside;
 mod backlog;
+mod batches;
 mod changes;
 mod db;
 mod deletions;

@@ -3,7 +3,7 @@
 //! answer, so a page is first read without its chunks.
 
 use super::db::Db;
-use super::errors::{DatabaseError, classify};
+use super::errors::classify;
 use super::fields::{CHUNK, by_chunk_bytes, chunk_size};
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
@@ -25,16 +25,25 @@ const PAGE_BYTES: usize = 4 << 20;
 /// The documents of a portion and their size.
 #[derive(Default)]
 struct Portion {
-    documents: Vec<Document>,
+    /// Not parsed yet, because a read often ends in the middle of a portion.
+    documents: Vec<RawDocumentBuf>,
     bytes: usize,
     /// No more documents match.
     is_last: bool,
+}
+
+#[derive(Clone, Copy, Default)]
+enum Order {
+    #[default]
+    Ascending,
+    Descending,
 }
 
 /// A read continues at this value of the ordering field, without the documents already seen.
 /// They are remembered by `_id`, not counted, because documents may be deleted meanwhile.
 #[derive(Default)]
 struct ResumePoint {
+    order: Order,
     value: Option<Bson>,
     seen: Vec<Bson>,
 }
@@ -44,8 +53,12 @@ impl ResumePoint {
         let mut filter = filter.clone();
         if let Some(value) = &self.value {
             let mut range = filter.get_document(by).cloned().unwrap_or_default();
-            range.remove("$gt");
-            range.insert("$gte", value.clone());
+            let (exclusive, inclusive) = match self.order {
+                Order::Ascending => ("$gt", "$gte"),
+                Order::Descending => ("$lt", "$lte"),
+            };
+            range.remove(exclusive);
+            range.insert(inclusive, value.clone());
             filter.insert(by, range);
         }
         filter
@@ -78,7 +91,17 @@ impl Db {
         by: &str,
         until: impl FnMut(&Document) -> bool + Send,
     ) -> Result<(Vec<Document>, bool), StoreError> {
-        self.scan(collection, filter, by, &doc! { CHUNK: 0 }, until).await
+        self.scan(collection, filter, by, Order::Ascending, &doc! { CHUNK: 0 }, until).await
+    }
+
+    /// Like [`Self::find_until`], in descending order of `_id`.
+    pub(super) async fn find_backwards_until(
+        &self,
+        collection: &str,
+        filter: Document,
+        until: impl FnMut(&Document) -> bool + Send,
+    ) -> Result<(Vec<Document>, bool), StoreError> {
+        self.scan(collection, filter, "_id", Order::Descending, &doc! { CHUNK: 0 }, until).await
     }
 
     /// Reads the documents with chunks again, whole. One that was deleted meanwhile stays without
@@ -109,19 +132,21 @@ impl Db {
         collection: &str,
         filter: Document,
         by: &str,
+        order: Order,
         fields: &Document,
         mut until: impl FnMut(&Document) -> bool + Send,
     ) -> Result<(Vec<Document>, bool), StoreError> {
         let mut found = Vec::new();
-        let mut next = ResumePoint::default();
+        let mut next = ResumePoint { order, ..ResumePoint::default() };
         let mut count = FIRST;
         loop {
             let portion = self.portion(collection, &filter, by, fields, &next, count).await?;
-            // The server reads the chunks, although it does not send them.
-            let bytes = portion.bytes.max(portion.documents.iter().map(chunk_size).sum());
-            let size = bytes / portion.documents.len().max(1);
-            count = (self.pace.bytes() / size.max(1)).clamp(1, MAX_DOCUMENTS);
+            let received = portion.documents.len();
+            let mut chunk_bytes = 0;
             for document in portion.documents {
+                let document = Document::try_from(&*document)
+                    .map_err(|error| StoreError::Unavailable(error.to_string()))?;
+                chunk_bytes += chunk_size(&document);
                 if !next.pass(&document, by) {
                     continue;
                 }
@@ -134,6 +159,9 @@ impl Db {
             if portion.is_last {
                 return Ok((found, false));
             }
+            // The server reads the chunks, although it does not send them.
+            let size = portion.bytes.max(chunk_bytes) / received.max(1);
+            count = (self.pace.bytes() / size.max(1)).clamp(1, MAX_DOCUMENTS);
         }
     }
 
@@ -150,6 +178,10 @@ impl Db {
         self.catch_up().await?;
         let collection = self.database.collection::<RawDocumentBuf>(collection);
         let filter = next.filter(filter, by);
+        let direction = match next.order {
+            Order::Ascending => 1,
+            Order::Descending => -1,
+        };
         let read = |failed: u32| {
             let asked = (count >> (3 * failed).min(usize::BITS - 1)).max(1) + next.seen.len();
             let collection = &collection;
@@ -160,7 +192,7 @@ impl Db {
                 let cursor = collection
                     .find(filter)
                     .projection(fields.clone())
-                    .sort(doc! { by: 1 })
+                    .sort(doc! { by: direction })
                     .limit(most.into())
                     .batch_size(most)
                     .max_time(STORE_ATTEMPT);
@@ -168,8 +200,6 @@ impl Db {
                 let mut portion = Portion::default();
                 while let Some(document) = cursor.try_next().await.map_err(classify)? {
                     portion.bytes += document.as_bytes().len();
-                    let document = Document::try_from(&*document);
-                    let document = document.map_err(|e| DatabaseError::Retry(e.to_string()))?;
                     portion.documents.push(document);
                     if portion.bytes >= MAX_BYTES && portion.documents.len() > next.seen.len() {
                         break;
@@ -189,7 +219,7 @@ impl Db {
         collection: &str,
         filter: Document,
     ) -> Result<Vec<Document>, StoreError> {
-        Ok(self.scan(collection, filter, "_id", &doc! {}, |_| false).await?.0)
+        Ok(self.scan(collection, filter, "_id", Order::Ascending, &doc! {}, |_| false).await?.0)
     }
 
     /// The first `count` documents that `filter` matches, ordered by `_id`; fewer large ones.

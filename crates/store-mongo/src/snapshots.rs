@@ -4,6 +4,7 @@
 //! done in portions, so a snapshot may have any size.
 
 use super::applied::{self, Install, Installing};
+use super::batches::{MessageBatches, PageBudget};
 use super::db::Db;
 use super::directory::Directory;
 use super::documents::{exports, messages};
@@ -107,16 +108,16 @@ async fn entries(
 ) -> Result<(Entries, LogIndex), StoreError> {
     let from = after.map_or(LogIndex::ZERO, |key| key.index);
     let filter = doc! { "entry": { "$gte": int(from.0), "$lte": int(valid.upto.0) } };
-    let mut bytes = 0;
+    let mut budget = PageBudget::new(max_bytes);
     let mut entry = None;
     // Stops at the first document of a new entry after the page is full.
     let until = |document: &Document| {
         // Ignored here: the error is reported when the rows are built.
         let Ok((key, size)) = key_and_size(document) else { return false };
         let next = entry.replace(key.index).is_some_and(|before| before != key.index);
-        let full = bytes >= max_bytes;
+        let full = budget.is_full();
         if Some(key) > after {
-            bytes += size;
+            budget.add(size);
         }
         next && full
     };
@@ -230,20 +231,21 @@ impl Flush {
         importing: &Importing,
         rows: &[Row],
     ) -> Result<(), StoreError> {
+        let how = importing.get().how;
         // The names arrive with the state, at the end.
-        let mut documents = flush::messages_in(rows.iter(), None)?;
-        documents.iter_mut().for_each(|document| drop(document.insert("imported", true)));
+        let mut batches = MessageBatches::of(rows.iter(), None);
+        while let Some(mut documents) = batches.next()? {
+            documents.iter_mut().for_each(|document| drop(document.insert("imported", true)));
+            match how {
+                Install::InPlace => self.put_messages(documents).await?,
+                Install::Replace => fence::put(&self.db, &self.lease, INCOMING, documents).await?,
+            }
+        }
         let mut exported = exports::documents_in(rows.iter())?;
         exported.iter_mut().for_each(|document| drop(document.insert("imported", true)));
-        let exports = match importing.get().how {
-            Install::InPlace => {
-                self.put_messages(documents).await?;
-                EXPORTS
-            }
-            Install::Replace => {
-                fence::put(&self.db, &self.lease, INCOMING, documents).await?;
-                INCOMING_EXPORTS
-            }
+        let exports = match how {
+            Install::InPlace => EXPORTS,
+            Install::Replace => INCOMING_EXPORTS,
         };
         fence::put(&self.db, &self.lease, exports, exported).await
     }

@@ -1,10 +1,11 @@
 //! Stores messages that were copied from other servers, and deletes those that retention has
 //! removed or that other servers hold now.
 
+use super::batches::MessageBatches;
 use super::documents::{exports, messages};
 use super::fence;
 use super::fields::{EXPORTS, MESSAGES, WRITTEN, int, number};
-use super::flush::{Flush, messages_in};
+use super::flush::Flush;
 use super::store::Mongo;
 use async_trait::async_trait;
 use mongodb::bson::doc;
@@ -49,17 +50,18 @@ impl Flush {
     /// See [`UpkeepStore::adopt`].
     async fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
         let names = self.settled().await?;
-        let mut documents = messages_in(rows.iter(), Some(&names))?;
-        for document in &mut documents {
-            let position = messages::position_of(document)?;
-            if names.is_read(position.conversation, position.sender, position.seq) {
-                document.insert("read", true);
-            }
-        }
+        let mut batches = MessageBatches::of(rows.iter(), Some(&names));
         // Written backwards: readers detect a row that lacks its first message, but not one that
         // lacks its last.
-        documents.reverse();
-        self.put_messages(documents).await?;
+        while let Some(mut documents) = batches.next_back()? {
+            for document in &mut documents {
+                let position = messages::position_of(document)?;
+                if names.is_read(position.conversation, position.sender, position.seq) {
+                    document.insert("read", true);
+                }
+            }
+            self.put_messages(documents).await?;
+        }
         fence::put(&self.db, &self.lease, EXPORTS, exports::documents_in(rows.iter())?).await
     }
 

@@ -71,7 +71,7 @@ pub trait HistoryStore: StateStore {
     /// Returns the encoded history values (`Runs`) that contain some of `seqs`, in order, each
     /// with its first seq, until `max_bytes` are reached (at least one value). Values are never
     /// split: the first may begin before the range and the last may end after it. Seqs that the
-    /// store does not hold are left out.
+    /// store does not hold are left out. A page may end early, so continue after its last seq.
     async fn history(
         &self,
         conversation: ConversationId,

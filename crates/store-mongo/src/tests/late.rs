@@ -225,7 +225,8 @@ async fn a_snapshot_does_not_validate_the_documents_of_an_interrupted_flush() {
     let mut sample = Sample::new();
     take_all(&store, vec![sample.found(), sample.send(&["valid"])]).await;
     store.persist().await.unwrap();
-    let unfinished = mongo::flush::messages_in(sample.send(&["secret"]).rows.iter(), None);
+    let rows = sample.send(&["secret"]).rows;
+    let unfinished = mongo::batches::MessageBatches::of(rows.iter(), None).next().unwrap();
     store.flush.put_messages(unfinished.unwrap()).await.unwrap();
     store.begin_import(false).await.unwrap();
     store.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();

@@ -9,6 +9,7 @@ mod files;
 mod indexes;
 mod killed;
 mod late;
+mod memory;
 mod owner;
 mod people;
 mod random;

@@ -104,7 +104,15 @@ pub async fn a_deletion_finds_every_edit(backend: &dyn Backend) {
         take(&*store, sample.send_bodies(ids.map(Body::deletion).into())).await.unwrap();
         take(&*store, sample.send_bodies(vec![Body::edit(SECRET, ids[1])])).await.unwrap();
     }
-    let all = texts(store.history(sample.conversation(), ALL_SEQS, usize::MAX).await.unwrap());
+    let mut all = Vec::new();
+    loop {
+        let rest = seqs(all.len() as u64 + 1, u64::MAX);
+        let page = texts(store.history(sample.conversation(), rest, usize::MAX).await.unwrap());
+        if page.is_empty() {
+            break;
+        }
+        all.extend(page);
+    }
     assert_eq!(all.len(), 2412);
     assert_eq!(all.iter().find(|(_, text)| text != "deleted"), None);
 }
