@@ -64,6 +64,12 @@ impl Failure {
     pub fn text(kind: Kind, text: impl fmt::Display) -> Self {
         Self { kind, error: anyhow::Error::msg(text.to_string()) }
     }
+
+    /// Appends a text that says what to do.
+    #[must_use]
+    pub fn with_hint(self, hint: &str) -> Self {
+        Self::text(self.kind, format!("{self}{hint}"))
+    }
 }
 
 impl fmt::Display for Failure {
@@ -117,8 +123,9 @@ impl From<rustchat_client_core::ClientError> for Failure {
 impl From<rustchat_client_core::SearchError> for Failure {
     fn from(error: rustchat_client_core::SearchError) -> Self {
         use rustchat_client_core::SearchError as E;
+        let hint = error.hint();
         match error {
-            E::Client(error) => error.into(),
+            E::Client(error) => Self::from(error).with_hint(hint),
             older @ (E::Older | E::Unsupported) => Self::new(Kind::Unavailable, older),
         }
     }

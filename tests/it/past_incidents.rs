@@ -52,6 +52,8 @@ fn whole_words_and_exclusions_narrow_a_search(stores: Stores) {
     create(&cluster, &["board", "--private", "--owner", "bob"]);
     let excluding = |room: &str| ends(&alice.command("search", &["disk", room]), 64);
     assert_eq!(excluding("-in:#board"), excluding("-in:#nowhere"));
+    assert!(excluding("-in:#nowhere").contains("Check the names after in: and -in:"));
+    assert!(excluding("-from:nobody").contains("Check the names after from:"));
 }
 
 fn export(person: &Person) -> std::process::Output {
@@ -97,8 +99,10 @@ fn a_public_room_shows_what_joining_would_even_if_archived(stores: Stores) {
     cluster.done(&["rooms", "unarchive", "inc"]);
     cluster.done(&["rooms", "set", "inc", "--shared-history", "off"]);
     finds_at_once(bob, &["cure", "--public-rooms"], &[]);
-    let output = export(bob);
-    assert!(!output.status.success() && output.stdout.is_empty(), "{output:?}");
+    for output in [bob.command("search", &["cure", "in:#inc"]), export(bob)] {
+        assert!(!output.status.success() && output.stdout.is_empty(), "{output:?}");
+        assert!(texts(&output).1.contains("Only its members can read"), "{output:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

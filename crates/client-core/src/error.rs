@@ -4,6 +4,9 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_net::tls::Fingerprint;
 
+/// Explains why a user cannot read a public room without joining it.
+pub const MEMBERS_ONLY: &str = ". Only its members can read its history: ask one of them";
+
 /// Why a client, or one of its requests, failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {

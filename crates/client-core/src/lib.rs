@@ -46,7 +46,7 @@ mod tests;
 
 pub use config::{Account, ClientConfig, Finding};
 pub use discovery::discover_servers;
-pub use error::ClientError;
+pub use error::{ClientError, MEMBERS_ONLY};
 pub use event::{ClientEvent, Connection, Outgoing, Via};
 pub use feeds::{AllDetails, DetailsUpdate, PeopleUpdate};
 pub use files::{FileError, NewFile};

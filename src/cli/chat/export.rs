@@ -9,11 +9,12 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::ConnectArgs;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
+use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::export::{
     ExportError, ExportRequest, export, export_to, export_with_files,
 };
-use rustchat_client_core::{Client, point_in_time};
+use rustchat_client_core::{Client, ClientError, MEMBERS_ONLY, point_in_time};
 use rustchat_os::clock::now_ms;
 use std::io;
 use std::path::PathBuf;
@@ -119,6 +120,9 @@ fn failure(args: &ExportArgs, why: ExportError) -> Failure {
     match (&args.output, why) {
         (Some(file), ExportError::Write(why)) if why.kind() == io::ErrorKind::AlreadyExists => {
             already_exists(file)
+        }
+        (_, why @ ExportError::Client(ClientError::Refused(Refusal::NotMember))) => {
+            Failure::from(why).with_hint(MEMBERS_ONLY)
         }
         (_, why) => why.into(),
     }

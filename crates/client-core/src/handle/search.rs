@@ -1,6 +1,7 @@
 //! Searches on the server.
 
 use super::{ANSWER, Client};
+use crate::error::MEMBERS_ONLY;
 use crate::requests::{Answer, Question, SearchPart};
 use crate::shared::{AnswerSender, ClientShared, PendingQuestion};
 use crate::{ClientError, SearchQuery};
@@ -27,6 +28,19 @@ pub enum SearchError {
     Unsupported,
     #[error(transparent)]
     Client(#[from] ClientError),
+}
+
+impl SearchError {
+    /// What to do about a rejected filter, as a sentence to append to the error. May be empty.
+    pub const fn hint(&self) -> &'static str {
+        let Self::Client(ClientError::Refused(refusal)) = self else { return "" };
+        match refusal {
+            Refusal::NoSuchConversation => ". Check the names after in: and -in:",
+            Refusal::NoSuchUser => ". Check the names after from:, -from:, in: and -in:",
+            Refusal::NotMember => MEMBERS_ONLY,
+            _ => "",
+        }
+    }
 }
 
 /// A running search. Dropping it cancels the search.

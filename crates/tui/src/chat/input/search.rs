@@ -252,7 +252,7 @@ pub(super) fn on_part(
             SearchProgress::Looking(back_to_ms)
         }
         Ok(SearchPart::End { more, .. }) => SearchProgress::Done { more },
-        Err(error) => SearchProgress::Failed(error.to_string()),
+        Err(error) => SearchProgress::Failed(format!("{error}{}", error.hint())),
     };
 }
 

@@ -194,6 +194,17 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
 }
 
 #[test]
+fn a_capped_count_of_mentions_is_shown_as_a_lower_bound() {
+    let cap = u32::try_from(rustchat_chat::limits::ROOM_MENTIONS).unwrap();
+    for (mentions, label) in [(cap - 1, "15"), (cap, "16+")] {
+        let mut b = Bench::cold(80, 24);
+        describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 100, 0), |info| info.mentions = mentions);
+        let chat = b.model.chats.by_id(conversation(OPS)).unwrap();
+        assert_eq!(chat.mention_label(chat.mentions()), label);
+    }
+}
+
+#[test]
 fn each_room_counts_what_the_user_wants() {
     for (notify, status, tab) in [
         (Notify::All, "│ unread 3: #ops ", "#ops"),
