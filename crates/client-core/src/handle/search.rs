@@ -31,7 +31,7 @@ pub enum SearchError {
 }
 
 impl SearchError {
-    /// What to do about a rejected filter, as a sentence to append to the error. May be empty.
+    /// Returns advice to append to the error message, or an empty string if there is none.
     pub const fn hint(&self) -> &'static str {
         let Self::Client(ClientError::Refused(refusal)) = self else { return "" };
         match refusal {
