@@ -1,11 +1,11 @@
 //! Arguments of `rustchat user`.
 
-use super::user_file::args::SheetArgs;
 use crate::cli::administer::values::OnOff;
 use crate::cli::shared_args::CallArgs;
 use clap::{Args, Subcommand};
 use rustchat_chat::name::UserName;
 use rustchat_chat::text::units::duration;
+use rustchat_import::args::SheetArgs;
 use std::path::PathBuf;
 use std::time::Duration;
 

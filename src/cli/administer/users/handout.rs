@@ -1,11 +1,11 @@
 //! The list of passwords or links that an administrator hands out, by a mail merge for example.
 
-use super::user_file::cell;
 use crate::cli::administer::print::print_secrets;
 use crate::cli::console::json::print;
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_admin_api::Answer;
+use rustchat_import::cell;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -6,7 +6,6 @@ use super::handout::{Handout, Recipient, warn_about};
 use super::requests::present_users;
 use super::sheet;
 use super::tables::needs_link;
-use super::user_file::Sheet;
 use crate::cli::administer::print::print_secret;
 use crate::cli::codes::{new_code, password_link};
 use crate::cli::connection::api::ask;
@@ -17,6 +16,7 @@ use rustchat_admin_api::users::{LinkTarget, Linked, LinksRequest, NewLink, UserE
 use rustchat_admin_api::{PASSWORD_LINKS, Request};
 use rustchat_chat::limits;
 use rustchat_chat::text::units::in_words;
+use rustchat_import::Sheet;
 use rustchat_wire::invitation;
 use serde_json::Map;
 use std::collections::BTreeMap;

@@ -1,6 +1,5 @@
 //! Puts imported users into the rooms that their rows name.
 
-use super::user_file::row::{Problem, UserRow};
 use crate::cli::connection::api::{ask, pages};
 use crate::cli::console::output::warn;
 use crate::cli::outcome::Failure;
@@ -10,6 +9,7 @@ use rustchat_admin_api::{Empty, List, ROOMS, Request};
 use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::rooms::Switch;
+use rustchat_import::row::{Problem, UserRow};
 use std::collections::BTreeMap;
 
 /// So many names fit into a request, with their quotes and commas and the other fields.

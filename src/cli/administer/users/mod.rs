@@ -11,7 +11,6 @@ mod new_users;
 mod requests;
 mod sheet;
 mod tables;
-mod user_file;
 
 use super::print::{print_list, print_secret};
 use super::values::OnOff;

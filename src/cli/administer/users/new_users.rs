@@ -3,10 +3,8 @@
 
 use super::args::{AddUserArgs, ImportArgs};
 use super::handout::{Handout, LISTED, RESET, Recipient, warn_about};
-use super::leavers::{self, Plan};
+use super::leavers;
 use super::listed_rooms::Script;
-use super::user_file::row::{Password, Problem, SkippedRow, UserRow};
-use super::user_file::{Origin, Sheet};
 use super::{links, listed_rooms, sheet};
 use crate::cli::administer::print::print_secret;
 use crate::cli::codes::{new_code, password_link};
@@ -23,6 +21,9 @@ use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserReque
 use rustchat_admin_api::{ADD_USERS, Answer, Request};
 use rustchat_chat::limits;
 use rustchat_chat::users::password::check_length;
+use rustchat_import::leavers::Plan;
+use rustchat_import::row::{Password, Problem, SkippedRow, UserRow};
+use rustchat_import::{Origin, Sheet};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -2,11 +2,11 @@
 
 use super::args::ImportArgs;
 use super::requests::present_users;
-use super::user_file::args::SheetArgs;
-use super::user_file::{self, Sheet, Upgrade};
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::users::UserEntry;
+use rustchat_import::args::SheetArgs;
+use rustchat_import::{Sheet, Upgrade};
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read};
@@ -16,13 +16,13 @@ use std::path::Path;
 const FILE_BYTES: u64 = 16 << 20;
 
 pub(super) fn read(file: &Path, args: &SheetArgs) -> Result<Sheet, Failure> {
-    report(file, user_file::read(&load(file)?, args, jiff::Zoned::now().date()))
+    report(file, rustchat_import::read(&load(file)?, args, jiff::Zoned::now().date()))
 }
 
 /// Reads a list to import, and returns it with the cluster's users.
 pub(super) async fn read_for_import(args: &ImportArgs) -> Result<(Sheet, Vec<UserEntry>), Failure> {
     let bytes = load(&args.file)?;
-    let current = user_file::read(&bytes, &args.sheet, jiff::Zoned::now().date());
+    let current = rustchat_import::read(&bytes, &args.sheet, jiff::Zoned::now().date());
     let users = present_users(&args.call.admin).await.map(|list| list.0);
     let has_newer_options = args.disable_missing
         || args.links
@@ -53,4 +53,22 @@ fn content(file: &Path) -> io::Result<Vec<u8>> {
         return Err(io::Error::other("it has more than 16 MiB, too much for a list of users"));
     }
     Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::codes::new_code;
+    use rustchat_import::cell;
+
+    #[test]
+    fn a_generated_password_is_taken_as_it_is() {
+        for code in (0..200).map(|_| new_code()) {
+            let list = format!("name,password\nann,{}\n", cell::escape(&code));
+            let today = jiff::civil::date(2027, 3, 15);
+            let sheet =
+                rustchat_import::read(list.as_bytes(), &SheetArgs::default(), today).unwrap();
+            assert_eq!(sheet.rows[0].password.given(), Some(code.as_str()));
+        }
+    }
 }

@@ -12,7 +12,7 @@ use rustchat_admin_api::users::UserEntry;
 use rustchat_chat::name::UserName;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) struct Upgrade<'a> {
+pub struct Upgrade<'a> {
     /// By current and former name.
     accounts: BTreeMap<&'a str, &'a UserEntry>,
     has_newer_options: bool,
@@ -27,7 +27,7 @@ struct Claim {
 
 impl<'a> Upgrade<'a> {
     /// `has_newer_options` is true if 0.3.0 would have rejected the command line.
-    pub(crate) fn new(users: &'a [UserEntry], has_newer_options: bool) -> Self {
+    pub fn new(users: &'a [UserEntry], has_newer_options: bool) -> Self {
         let mut accounts = BTreeMap::new();
         for user in users {
             accounts.extend(user.former_names.iter().map(|name| (name.as_str(), user)));
@@ -37,7 +37,7 @@ impl<'a> Upgrade<'a> {
     }
 
     /// Amends `current`, which is what the current rules made of `bytes`.
-    pub(crate) fn reconcile(
+    pub fn reconcile(
         &self,
         current: Result<Sheet, Unreadable>,
         bytes: &[u8],

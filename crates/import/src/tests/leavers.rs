@@ -1,7 +1,7 @@
 //! Tests of whom a list disables.
 
-use super::plan::{Doubt, Plan};
-use crate::cli::administer::users::user_file::{self, args::SheetArgs};
+use crate::args::SheetArgs;
+use crate::leavers::{Doubt, Plan};
 use rustchat_admin_api::users::UserEntry;
 
 fn user(name: &str) -> UserEntry {
@@ -10,7 +10,7 @@ fn user(name: &str) -> UserEntry {
 
 fn compare(list: &str, users: &[UserEntry]) -> Plan {
     let today = jiff::civil::date(2027, 1, 1);
-    let sheet = user_file::read(list.as_bytes(), &SheetArgs::default(), today).unwrap();
+    let sheet = crate::read(list.as_bytes(), &SheetArgs::default(), today).unwrap();
     Plan::new(&sheet, users, Some("Olga"))
 }
 

@@ -4,13 +4,14 @@
 //! what each column holds, and `person` reads each row. `upgrade` reconciles the result with the
 //! accounts that version 0.3.0 made of the same list.
 
-pub(super) mod args;
-pub(super) mod cell;
+pub mod args;
+pub mod cell;
 mod columns;
+pub mod leavers;
 mod names;
 mod person;
 mod placeholder;
-pub(super) mod row;
+pub mod row;
 mod sheet;
 mod status;
 mod summary;
@@ -25,8 +26,9 @@ mod v0_3;
 mod words;
 mod workbook;
 
-pub(super) use sheet::{Origin, Sheet};
-pub(super) use upgrade::Upgrade;
+pub use sheet::{Origin, Sheet};
+pub use unreadable::Unreadable;
+pub use upgrade::Upgrade;
 
 use args::SheetArgs;
 use columns::Columns;
@@ -35,10 +37,10 @@ use jiff::civil::Date;
 use person::Person;
 use std::cmp::Reverse;
 use table::Table;
-use unreadable::{Unreadable, quoted};
+use unreadable::quoted;
 
 /// `today` tells whose last day has passed.
-pub(super) fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet, Unreadable> {
+pub fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet, Unreadable> {
     let mut sheet = Sheet::default();
     let table = if workbook::is_workbook(bytes) {
         table_of_workbook(bytes, args, &mut sheet.notes)?

@@ -31,11 +31,11 @@ pub struct SheetArgs {
 }
 
 impl SheetArgs {
-    pub(crate) fn chooses_rooms(&self) -> bool {
+    pub fn chooses_rooms(&self) -> bool {
         self.columns.iter().any(|choice| choice.role == Role::Rooms)
     }
 
-    pub(crate) fn has_options_since_0_4(&self) -> bool {
+    pub fn has_options_since_0_4(&self) -> bool {
         let Self { columns, active, inactive, renames, sheet, encoding: _ } = self;
         columns.len() + active.len() + inactive.len() + renames.len() > 0 || sheet.is_some()
     }

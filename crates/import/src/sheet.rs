@@ -7,7 +7,7 @@ use rustchat_chat::name::UserName;
 use std::collections::BTreeMap;
 
 #[derive(Default)]
-pub(crate) struct Sheet {
+pub struct Sheet {
     pub rows: Vec<UserRow>,
     pub skipped: Vec<SkippedRow>,
     /// With their line numbers.
@@ -27,7 +27,7 @@ pub(crate) struct Sheet {
 
 /// Whether an import job may date from version 0.3.0.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub enum Origin {
     /// 0.3.0 rejected this list or command line.
     #[default]
     Newer,

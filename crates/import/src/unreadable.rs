@@ -3,7 +3,7 @@
 use encoding_rs::Encoding;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Unreadable {
+pub enum Unreadable {
     #[error("it is not text in {}: save it as CSV in UTF-8, or add --encoding", .0.name())]
     Encoding(&'static Encoding),
     #[error("it is JSON, XML, HTML or PDF: export the list as CSV or .xlsx")]

@@ -1,7 +1,7 @@
 //! Compares a list of people with the cluster's accounts.
 
-use crate::cli::administer::users::user_file::Sheet;
-use crate::cli::administer::users::user_file::row::{SkipReason, UserRow};
+use crate::Sheet;
+use crate::row::{SkipReason, UserRow};
 use rustchat_admin_api::users::UserEntry;
 use rustchat_chat::name::UserName;
 use rustchat_chat::rows::UserStatus;
@@ -13,7 +13,7 @@ const SHARE: usize = 10;
 
 /// The names in it are those of accounts.
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Plan {
+pub struct Plan {
     /// Active people whom the list lacks.
     pub missing: Vec<String>,
     /// Active people whom the list has as inactive.
@@ -36,7 +36,7 @@ pub(crate) struct Plan {
 
 /// A sign that the list is incomplete.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Doubt {
+pub enum Doubt {
     #[error("the list has no active person")]
     Empty,
     #[error("the file seems to end in the middle of a row")]
@@ -47,7 +47,7 @@ pub(crate) enum Doubt {
 
 impl Plan {
     /// `users` are those of this cluster alone. `operator` runs the command.
-    pub(crate) fn new(sheet: &Sheet, users: &[UserEntry], operator: Option<&str>) -> Self {
+    pub fn new(sheet: &Sheet, users: &[UserEntry], operator: Option<&str>) -> Self {
         let operator = operator.and_then(|name| UserName::fold(name).ok());
         let operator = operator.as_ref().map(UserName::as_str);
         let listed = listed(sheet);
@@ -88,12 +88,12 @@ impl Plan {
         plan
     }
 
-    pub(crate) fn leavers(&self) -> Vec<String> {
+    pub fn leavers(&self) -> Vec<String> {
         self.missing.iter().chain(&self.inactive).cloned().collect()
     }
 
     /// Whether the row's person has an account under another name.
-    pub(crate) fn is_renamed(&self, row: &UserRow) -> bool {
+    pub fn is_renamed(&self, row: &UserRow) -> bool {
         self.listed_as.values().any(|name| name == row.name.as_str())
     }
 

@@ -9,7 +9,7 @@ const MONTHS: &str = "jan january feb february mar march apr april may jun june 
 /// The letters in numbers and times.
 const UNITS: [&str; 4] = ["e", "t", "am", "pm"];
 
-pub(crate) fn escape(text: &str) -> String {
+pub fn escape(text: &str) -> String {
     let mark = |part| if is_interpreted(part) { "'" } else { "" };
     text.split_inclusive(BREAKS).flat_map(|part| [mark(part), part]).collect()
 }

@@ -1,20 +1,15 @@
 //! `rustchat user import --disable-missing`: disables the people who have left a directory.
 
-mod plan;
-#[cfg(test)]
-mod tests;
-
-pub(super) use plan::Plan;
-
 use super::args::ImportArgs;
 use super::handout::warn_about;
 use super::known_secrets;
-use super::user_file::row::UserRow;
 use crate::cli::connection::api::ask;
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::leavers::{DisableRequest, LeftBehind};
 use rustchat_admin_api::{DISABLE_USERS, Request};
+use rustchat_import::leavers::Plan;
+use rustchat_import::row::UserRow;
 use serde::Serialize;
 
 /// So many names of any length fit into [`rustchat_chat::limits::ADMIN_BODY`].

@@ -6,7 +6,7 @@ use rustchat_chat::users::tokens::LABEL_BYTES;
 use std::collections::BTreeSet;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct UserRow {
+pub struct UserRow {
     pub line: u64,
     pub name: UserName,
     pub full_name: String,
@@ -30,7 +30,7 @@ impl UserRow {
 
 /// A row that gets no account.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct SkippedRow {
+pub struct SkippedRow {
     pub line: u64,
     /// `None` if the row gives no valid name, or is an outsider's. An active row may have it, too.
     pub name: Option<UserName>,
@@ -47,7 +47,7 @@ pub(crate) struct SkippedRow {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, thiserror::Error,
 )]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum SkipReason {
+pub enum SkipReason {
     #[error("inactive")]
     Inactive,
     #[error("a guest")]
@@ -59,7 +59,7 @@ pub(crate) enum SkipReason {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Password {
+pub enum Password {
     Missing,
     /// Such as `****` or `n/a`.
     Placeholder,
@@ -67,13 +67,13 @@ pub(crate) enum Password {
 }
 
 impl Password {
-    pub(crate) fn given(&self) -> Option<&str> {
+    pub fn given(&self) -> Option<&str> {
         if let Self::Given(password) = self { Some(password) } else { None }
     }
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Problem {
+pub enum Problem {
     #[error("the row has no user name")]
     NoName,
     #[error("the row has no address, and its name is no first and last name in Latin letters")]
@@ -125,7 +125,7 @@ pub(crate) enum Problem {
 
 impl Problem {
     /// Whether `--rename` or `--inactive` solves this without a change to the file.
-    pub(crate) const fn is_about_name(&self) -> bool {
+    pub const fn is_about_name(&self) -> bool {
         matches!(
             self,
             Self::NoName

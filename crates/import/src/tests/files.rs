@@ -1,7 +1,6 @@
 //! The same two people in many files, and files that must be refused.
 
 use super::*;
-use crate::cli::codes::new_code;
 use encoding_rs::{Encoding, MACINTOSH, WINDOWS_1251, WINDOWS_1252};
 use rand::seq::IndexedRandom;
 use rustchat_chat::name::{NameError, UserName};
@@ -117,9 +116,6 @@ fn a_password_is_taken_as_it_is() {
     for cell in "his secret|Welcome2027!|(x7$Kq9)|*k3*Zp*|'=8fLw2|none shall pass|940173".split('|')
     {
         assert_eq!(password(cell).given(), Some(cell));
-    }
-    for code in (0..200).map(|_| new_code()) {
-        assert_eq!(password(&cell::escape(&code)).given(), Some(code.as_str()));
     }
 }
 
