@@ -9,6 +9,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat::cli::chat::account", "rustchat::cli::account"),
     ("rustchat::cli::chat::first_login", "rustchat::cli::first_login"),
     ("rustchat::cli::console::output", "rustchat::cli::output"),
+    ("rustchat::cli::machine::data", "rustchat::cli::start::data"),
     ("rustchat::cli::start::server::prerequisites", "rustchat::cli::start"),
     ("rustchat::cli::start::server::reload", "rustchat::cli::reload"),
     ("rustchat::cli::start::server::serve", "rustchat::cli::serve"),

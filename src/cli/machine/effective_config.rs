@@ -7,14 +7,13 @@ use crate::cli::outcome::Failure;
 use crate::config::dirs::{keys_beside, keys_of_data};
 use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
-use crate::page;
 use rustchat_chat::text::units;
 use rustchat_net::https::Proxy;
 use rustchat_net::listener::loopback_for;
 use rustchat_net::push::Hosts;
 use rustchat_net::tls;
 use rustchat_server::push::PushConfig;
-use rustchat_server::web::WebConfig;
+use rustchat_server::web::{Page, WebConfig};
 use rustchat_server::{AcmeConfig, AcmeFiles, ShardSettings};
 use rustchat_wire::code::GatewayKind;
 use serde_json::{Map, Value, json};
@@ -212,8 +211,11 @@ impl Effective {
             .collect()
     }
 
-    /// The gateway for browsers with the page of this release, if it is turned on.
-    pub(crate) fn web(&self, release: u64) -> Result<Option<WebConfig>, ConfigError> {
+    /// The gateway for browsers, if it is turned on. `page` builds the web UI's files.
+    pub(crate) fn web<E: std::fmt::Display>(
+        &self,
+        page: impl FnOnce() -> Result<Page, E>,
+    ) -> Result<Option<WebConfig>, ConfigError> {
         let Settings { web, web_urls, web_proxies, .. } = &self.settings;
         let Some(listen) = web.value else { return Ok(None) };
         let certificate = tls::PublicCertificate::for_browsers(&self.keys.value).map(Arc::new);
@@ -228,7 +230,7 @@ impl Effective {
         }
         let urls = web_urls.value.clone();
         let proxies = web_proxies.value.clone();
-        let page = page::page(release).map_err(|error| {
+        let page = page().map_err(|error| {
             web.origin.error(format!("this program was built with a faulty page: {error}"))
         })?;
         let web = WebConfig { listen, urls, proxies, certificate, acme: None, page };

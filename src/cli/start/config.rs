@@ -1,10 +1,11 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
-use super::server::{prerequisites, service};
+use super::server::prerequisites;
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::output;
 use crate::cli::machine::effective_config::{Effective, SettingRow, document};
 use crate::cli::machine::setting_args::{AFTER_HELP, SettingArgs};
+use crate::cli::machine::{data, service};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::page;
 use clap::Subcommand;
@@ -75,7 +76,7 @@ fn check(effective: &Effective) -> Result<Findings, Failure> {
     let mut warnings = effective.settings.warnings.clone();
     warnings.extend(effective.compare_store()?);
     warnings.extend(prerequisites::keys::check(effective)?);
-    warnings.extend(prerequisites::data::check(effective)?);
+    warnings.extend(data::check(effective)?);
     let push = effective.push();
     if push.is_on
         && let Err(why) = HttpsClient::new(push.roots.as_deref(), push.proxy)
@@ -95,7 +96,7 @@ fn check(effective: &Effective) -> Result<Findings, Failure> {
 
 fn check_gateways(effective: &Effective, warnings: &mut Vec<String>) -> Result<Value, Failure> {
     let check = GatewayCheck {
-        web: effective.web(page::release())?.map(Arc::new),
+        web: effective.web(|| page::page(page::release()))?.map(Arc::new),
         hooks: effective.settings.hooks.value,
         irc: effective.settings.irc.value,
         off: effective.gateways_off(),

@@ -2,7 +2,7 @@
 //! clients on this machine trust.
 
 mod directory;
-pub(super) mod web_keys;
+mod web_keys;
 
 use crate::cli::console::json::print;
 use crate::cli::console::output::output;

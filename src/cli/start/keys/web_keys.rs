@@ -4,15 +4,14 @@ use super::directory::{KeyDirArgs, give_to_owner_of};
 use crate::cli::console::json::print;
 use crate::cli::console::shell;
 use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::{Failure, Outcome};
-use crate::config::{self, Nodes};
+use crate::cli::machine::web_certificate::{advice_to_import, host, issue, left_out, listed};
+use crate::cli::outcome::Outcome;
+use crate::config;
 use clap::Args;
-use rustchat_net::tls::web_authority::{self, AUTHORITY_FILE, Host, Issued, KEY_FILE};
-use rustchat_net::tls::{KeysError, WEB_FILE};
+use rustchat_net::tls::WEB_FILE;
+use rustchat_net::tls::web_authority::{AUTHORITY_FILE, Host, KEY_FILE};
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::path::Path;
-use std::time::SystemTime;
 
 #[derive(Clone, Debug, Args)]
 pub struct WebKeysArgs {
@@ -27,10 +26,6 @@ pub struct WebKeysArgs {
     json: bool,
     #[command(flatten)]
     key_dir: KeyDirArgs,
-}
-
-pub(crate) fn host(text: &str) -> Result<Host, String> {
-    Host::parse(text).ok_or_else(|| "write a host name or an IP address, without a port".to_owned())
 }
 
 pub(super) fn run(args: &WebKeysArgs) -> Outcome {
@@ -65,46 +60,4 @@ pub(super) fn run(args: &WebKeysArgs) -> Outcome {
         "valid_until": issued.last_valid_day,
     });
     print(args.json, &document, &lines.join("\n"))
-}
-
-/// Writes the certificate for all servers and these further hosts.
-pub(crate) fn issue(
-    dir: &Path,
-    nodes: &Nodes,
-    further: &[Host],
-    replace: bool,
-) -> Result<Issued, Failure> {
-    let own = nodes.nodes.iter().filter_map(|node| Host::parse(&node.host));
-    let hosts = own.chain(further.iter().cloned()).collect();
-    let issued = web_authority::issue(dir, &nodes.cluster, hosts, replace, SystemTime::now());
-    issued.map_err(|why| match why {
-        KeysError::Missing(file) => Failure::config(format!(
-            "{} is missing: run this where the authority was made, or name that directory with \
-             --keys. --replace makes a new one, which everybody must import again",
-            file.display()
-        )),
-        why => why.into(),
-    })
-}
-
-pub(crate) fn advice_to_import(dir: &Path, issued: &Issued) -> String {
-    format!(
-        "{}: import it once on each device; it is valid for these hosts only.\nIts SHA-256 is {}",
-        shell::path(&dir.join(AUTHORITY_FILE)),
-        issued.fingerprint
-    )
-}
-
-pub(crate) fn left_out(issued: &Issued) -> Option<String> {
-    (!issued.left_out.is_empty()).then(|| {
-        format!(
-            "Browsers will refuse {}: the authority is limited to the hosts that it was made for. \
-             `rustchat keys web --replace` makes a new one, which everybody must import again.",
-            listed(&issued.left_out)
-        )
-    })
-}
-
-fn listed(hosts: &BTreeSet<Host>) -> String {
-    hosts.iter().map(Host::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -3,5 +3,4 @@
 pub(super) mod prerequisites;
 mod reload;
 pub(crate) mod serve;
-pub(super) mod service;
 mod systemd;

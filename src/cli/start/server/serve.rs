@@ -1,13 +1,15 @@
 //! `rustchat serve`: loads the configuration, starts the server, and handles signals while it runs.
 
-use super::prerequisites::data::{self, Data};
-use super::prerequisites::{Start, Unready, keys};
+use super::prerequisites::{Start, keys};
 use super::reload;
 use super::systemd::Manager;
 use crate::cli::console::signals::Signals;
+use crate::cli::machine::data::{self, Data};
 use crate::cli::machine::effective_config::Effective;
 use crate::cli::machine::installed::reachable;
+use crate::cli::machine::service;
 use crate::cli::machine::setting_args::SettingArgs;
+use crate::cli::machine::unready::Unready;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::start::setup;
 use crate::config::settings::LogFormat;
@@ -69,7 +71,7 @@ pub struct ServeArgs {
 /// Runs one server until a signal stops it, or with `--until-joined` until it has joined.
 pub(crate) async fn run(args: &ServeArgs) -> Outcome {
     if args.rejoin {
-        super::service::rejoin_as_service(&args.settings)?;
+        service::rejoin_as_service(&args.settings)?;
     }
     let mut has_joined = false;
     let end = serve(args, &mut has_joined).await?;
@@ -110,7 +112,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     {
         tracing::warn!("{warning}");
     }
-    let mut web = running.web(args.page_release.unwrap_or_else(page::release))?;
+    let mut web = running.web(|| page::page(args.page_release.unwrap_or_else(page::release)))?;
     if args.until_joined
         && let Some(web) = &mut web
     {

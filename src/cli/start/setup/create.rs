@@ -10,8 +10,8 @@ use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::output;
 use crate::cli::console::shell;
 use crate::cli::machine::archive::{self, PRIVATE, failed, write_new};
+use crate::cli::machine::web_certificate;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::start::keys::web_keys;
 use crate::config;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_net::tls::web_authority::Issued;
@@ -138,7 +138,7 @@ fn page_advice(plan: &ClusterPlan, url: &str, written: &Written) -> String {
     let name = plan.web.name.as_ref();
     lines.extend(name.map(|name| format!("Give {name} the addresses of all servers in DNS.")));
     lines.push(match &written.web_certificate {
-        Some(issued) => web_keys::advice_to_import(&plan.out.join("keys"), issued),
+        Some(issued) => web_certificate::advice_to_import(&plan.out.join("keys"), issued),
         None if plan.web.certificate == Certificate::Proxy => PROXY_ADVICE.to_owned(),
         None if plan.web.certificate == Certificate::Acme => {
             "Open port 443 to all. The servers order their certificates, and so accept the \

@@ -6,8 +6,8 @@ use super::{nodes_text, server};
 use crate::cli::console::output::warn;
 use crate::cli::console::shell;
 use crate::cli::machine::archive::failed;
+use crate::cli::machine::web_certificate;
 use crate::cli::outcome::Failure;
-use crate::cli::start::keys::web_keys;
 use crate::config::{self, Node, Nodes};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::tls::{self, KeysError};
@@ -69,7 +69,7 @@ impl ClusterDirectory {
     pub(super) fn save_with_keys(&self, node_id: NodeId) -> Result<(), Failure> {
         // This may fail for want of a key, and must then leave the list of servers as it was.
         let issued = self.web.issue(&self.path, &self.nodes)?;
-        if let Some(warning) = issued.as_ref().and_then(web_keys::left_out) {
+        if let Some(warning) = issued.as_ref().and_then(web_certificate::left_out) {
             warn(&warning);
         }
         match tls::make_node(&self.path.join("keys"), node_id, false, SystemTime::now()) {

@@ -4,8 +4,8 @@
 use super::files::{HTTPS_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
 use crate::cli::machine::toml_file;
+use crate::cli::machine::web_certificate;
 use crate::cli::outcome::Failure;
-use crate::cli::start::keys::web_keys;
 use crate::config::Nodes;
 use clap::ValueEnum;
 use rustchat_chat::ids::NodeId;
@@ -79,7 +79,7 @@ impl WebPlan {
     /// Writes the certificate for all servers, if the cluster makes its own.
     pub(super) fn issue(&self, dir: &Path, nodes: &Nodes) -> Result<Option<Issued>, Failure> {
         let name = self.name.as_deref().and_then(Host::parse);
-        let issue = || web_keys::issue(&dir.join("keys"), nodes, name.as_slice(), false);
+        let issue = || web_certificate::issue(&dir.join("keys"), nodes, name.as_slice(), false);
         (self.certificate == Certificate::Own).then(issue).transpose()
     }
 
@@ -149,5 +149,5 @@ pub(super) fn parse_certificate(text: &str) -> Result<Certificate, String> {
 }
 
 pub(super) fn parse_name(text: &str) -> Result<String, String> {
-    if text.is_empty() { Ok(String::new()) } else { Ok(web_keys::host(text)?.to_string()) }
+    if text.is_empty() { Ok(String::new()) } else { Ok(web_certificate::host(text)?.to_string()) }
 }

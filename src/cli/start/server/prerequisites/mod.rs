@@ -1,12 +1,12 @@
 //! Waits for prerequisites of a server that may be late at boot: host names, addresses, disks, keys
 //! and the right time. Logs what is missing.
 
-pub(crate) mod data;
 pub(crate) mod keys;
 
 use super::systemd::Manager;
 use crate::cli::console::output::warn;
 use crate::cli::console::signals::Signals;
+use crate::cli::machine::unready::Unready;
 use crate::cli::outcome::{Failure, Kind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -20,21 +20,6 @@ const PAUSE: Duration = Duration::from_millis(500);
 const REPEAT: Duration = Duration::from_secs(600);
 /// An attempt that takes longer causes a warning of its own.
 const SLOW_ATTEMPT: Duration = Duration::from_secs(5);
-
-/// Why a server cannot start yet.
-#[derive(Debug)]
-pub(crate) enum Unready {
-    /// May resolve itself. The text says what is missing, and what to do if it stays missing.
-    Late(String),
-    /// Permanent until an administrator fixes it.
-    Wrong(Failure),
-}
-
-impl<E: Into<Failure>> From<E> for Unready {
-    fn from(error: E) -> Self {
-        Self::Wrong(error.into())
-    }
-}
 
 /// A server that is starting, and can be told to stop meanwhile.
 pub(super) struct Start<'a> {

@@ -1,12 +1,13 @@
 //! Files and the data directory on the agent's host.
 
 use crate::cli::machine::archive::failed;
+use crate::cli::machine::data;
 use crate::cli::machine::effective_config::Effective;
 use crate::cli::machine::installed::{Machine, STATE_DIR, sources};
+use crate::cli::machine::service::adopt_data;
 use crate::cli::machine::service_user;
+use crate::cli::machine::unready::Unready;
 use crate::cli::outcome::Failure;
-use crate::cli::start::server::prerequisites::{Unready, data};
-use crate::cli::start::server::service::adopt_data;
 use crate::cli::start::setup::files::HostFiles;
 use std::os::unix::fs::{MetadataExt, chown, lchown};
 use std::path::Path;

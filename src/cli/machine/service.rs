@@ -1,11 +1,11 @@
 //! The systemd service's directories, and commands that root repeats as its user.
 
-use crate::cli::machine::data_owner::{give_directory, is_within_own};
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::installed::{CONFIG_DIR, Machine, STATE_DIR};
-use crate::cli::machine::service_user::user;
-use crate::cli::machine::setting_args::SettingArgs;
-use crate::cli::machine::unit::Unit;
+use super::data_owner::{give_directory, is_within_own};
+use super::effective_config::Effective;
+use super::installed::{CONFIG_DIR, Machine, STATE_DIR};
+use super::service_user::user;
+use super::setting_args::SettingArgs;
+use super::unit::Unit;
 use crate::cli::outcome::{Failure, Kind};
 use crate::config::StoreUrl;
 use crate::config::founded::absolute;
@@ -55,7 +55,7 @@ fn without_store_file(mut words: impl Iterator<Item = OsString>) -> Vec<OsString
 
 /// Replaces root's `serve --rejoin` on an installed server by the same command of the
 /// service's user. It would otherwise fill a directory that the service cannot use.
-pub(super) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
+pub(crate) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
     let sources = settings.sources();
     let by_hand = rustix::process::getuid().is_root() && std::env::var_os(STATE_VARIABLE).is_none();
     if !by_hand {

@@ -1,10 +1,10 @@
 //! Finds a server's data, and decides what missing data means: a first start, a disk that is not
 //! mounted, or a loss. Only a first start may initialize a cluster.
 
-use super::Unready;
+use super::effective_config::Effective;
+use super::installed::STATE_DIR;
+use super::unready::Unready;
 use crate::cli::console::shell;
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::installed::STATE_DIR;
 use crate::cli::outcome::Failure;
 use crate::config::StoreUrl;
 use crate::config::founded::{self, Founded};
