@@ -1,12 +1,12 @@
 //! Parsers for files that a person or a failing disk may have changed.
 
-use crate::config;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq};
 use rustchat_chat::messages::Body;
+use rustchat_cli_core::config;
 use rustchat_client_core::device::Device;
 use rustchat_report::NodeReport;
 use rustchat_report::judge::Verdict;

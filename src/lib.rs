@@ -14,9 +14,9 @@ pub use rustchat_client as client;
 #[doc(hidden)]
 pub mod cli;
 #[doc(hidden)]
-pub mod config;
+pub use rustchat_cli_core::config;
 #[doc(hidden)]
-pub mod stores;
+pub use rustchat_cli_core::stores;
 #[doc(hidden)]
 pub mod telemetry;
 

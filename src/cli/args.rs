@@ -22,13 +22,10 @@ pub use super::chat::args::ChatArgs;
 use super::chat::download::DownloadArgs;
 use super::chat::export::ExportArgs;
 use super::chat::search::SearchArgs;
-use super::machine::setting_args::AFTER_HELP;
 use super::repair::health::HealthArgs;
 use super::repair::recover::args::RecoverCommand;
 pub use super::repair::store::{StoreArgs, StoreCommand};
 use super::repair::support_bundle::collect::SupportBundleArgs;
-use super::shared_args::CallArgs;
-pub use super::shared_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 use super::start::config::ConfigCommand;
 pub use super::start::demo::DemoArgs;
 use super::start::keys::KeysCommand;
@@ -37,6 +34,9 @@ pub use super::start::server::serve::ServeArgs;
 use super::start::setup::args::SetupArgs;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
+use rustchat_cli_core::machine::setting_args::AFTER_HELP;
+use rustchat_cli_core::shared_args::CallArgs;
+pub use rustchat_cli_core::shared_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 use std::path::PathBuf;
 
 /// A chat that stays up when machines die.

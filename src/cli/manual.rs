@@ -2,10 +2,10 @@
 //! line, so that they are never out of date.
 
 use super::args::{Cli, CompletionsArgs, ManArgs};
-use super::console::output::output;
 use super::help;
-use super::outcome::{End, Failure, Kind, Outcome};
 use clap::{Command, CommandFactory};
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use std::io::{self, Write};
 use std::path::Path;
 

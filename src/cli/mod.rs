@@ -3,8 +3,8 @@
 
 pub mod args;
 pub mod help;
-pub mod outcome;
 pub mod usage;
+pub use rustchat_cli_core::outcome;
 
 // The four groups.
 mod administer;
@@ -17,24 +17,16 @@ mod bench;
 mod manual;
 pub(crate) mod proto;
 
-// Shared by the groups.
-mod codes;
-mod connection;
-mod console;
-mod machine;
-mod runtime;
-mod shared_args;
-
 use administer::{
     backup, dash, drill, events, hooks, invitations, links, members, push, registration, rooms,
     space, status, teams, users,
 };
 use args::Command;
 use chat::{account, download, export, screen, search, send, tail, team};
-use console::output;
 use outcome::Outcome;
 use repair::{health, recover, store, support_bundle, verify};
-use runtime::{interruptible, serve_until_done, until_done, wait_for};
+use rustchat_cli_core::console::output;
+use rustchat_cli_core::runtime::{interruptible, serve_until_done, until_done, wait_for};
 use start::server::serve;
 use start::{config, demo, keys, selftest, setup};
 use std::io::Write;

@@ -1,8 +1,8 @@
 //! `rustchat proto`: prints the protocol's descriptors, for programs in other languages.
 
-use super::console::output::output;
-use super::outcome::{End, Failure, Outcome};
 use crate::page;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use std::io::{self, IsTerminal, Write};
 
 /// The protobuf descriptors of all files in `proto/`, as an encoded `FileDescriptorSet`.

@@ -2,9 +2,9 @@
 
 use super::args::Cli;
 use super::help;
-use crate::config::secrets::{self, HIDDEN};
 use clap::Parser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use rustchat_cli_core::config::secrets::{self, HIDDEN};
 use std::ffi::OsString;
 
 /// Commands after which people type a password.

@@ -15,7 +15,6 @@ pub(crate) mod servers;
 mod tour;
 mod web_proxy;
 
-use crate::config::StoreUrl;
 use accounts::{Names, client_config, password_file};
 use anyhow::{Context, bail};
 use bot::Bot;
@@ -23,6 +22,7 @@ use files::{quoted, write_private};
 use outage::Recovery;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::config::StoreUrl;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_tui::chat::{Chat, ChatOptions, Ended};

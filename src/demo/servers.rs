@@ -3,9 +3,9 @@
 //! this process.
 
 use super::ports::Ports;
-use crate::config::StoreUrl;
 use anyhow::{Context, bail};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::StoreUrl;
 use rustchat_net::tls::{self, Fingerprint};
 use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;

@@ -8,8 +8,6 @@ use std::borrow::Cow;
 const TARGETS: &[(&str, &str)] = &[
     ("rustchat::cli::chat::account", "rustchat::cli::account"),
     ("rustchat::cli::chat::first_login", "rustchat::cli::first_login"),
-    ("rustchat::cli::console::output", "rustchat::cli::output"),
-    ("rustchat::cli::machine::data", "rustchat::cli::start::data"),
     ("rustchat::cli::start::server::prerequisites", "rustchat::cli::start"),
     ("rustchat::cli::start::server::reload", "rustchat::cli::reload"),
     ("rustchat::cli::start::server::serve", "rustchat::cli::serve"),
@@ -18,6 +16,8 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat_admin::users::lists", "rustchat::server::admin::user_lists"),
     ("rustchat_backup", "rustchat::server::backup"),
     ("rustchat_bench", "rustchat::bench"),
+    ("rustchat_cli_core::console::output", "rustchat::cli::output"),
+    ("rustchat_cli_core::machine::data", "rustchat::cli::start::data"),
     ("rustchat_client_core", "rustchat::client"),
     ("rustchat_federation", "rustchat::federation"),
     ("rustchat_net::discovery", "rustchat::discovery"),

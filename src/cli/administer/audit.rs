@@ -1,13 +1,13 @@
 //! Reads the audit trails of all servers through one of them.
 
-use crate::cli::connection::api::{done, endpoints, nobody};
-use crate::cli::connection::error::Error;
-use crate::cli::connection::http::{self, Endpoint};
-use crate::cli::outcome::{Failure, Kind};
-use crate::cli::shared_args::AdminArgs;
 use rustchat_admin_api::cluster::AuditQuery;
 use rustchat_admin_api::{AUDIT, Empty, Request};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::connection::api::{done, endpoints, nobody};
+use rustchat_cli_core::connection::error::Error;
+use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::outcome::{Failure, Kind};
+use rustchat_cli_core::shared_args::AdminArgs;
 use rustchat_report::audit::{Page, Record};
 use rustchat_wire::status::Status;
 use serde::Deserialize;

@@ -3,14 +3,14 @@
 
 use super::status::end;
 use super::survey::ANSWER_TIMEOUT;
-use crate::cli::connection::api::{log_in, send_order};
-use crate::cli::connection::targets::find_targets;
-use crate::cli::console::output::output;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::{AdminArgs, SeekArgs, TargetArgs};
 use crate::{config, telemetry};
 use clap::{Arg, Args};
 use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
+use rustchat_cli_core::connection::api::{log_in, send_order};
+use rustchat_cli_core::connection::targets::find_targets;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::{AdminArgs, SeekArgs, TargetArgs};
 use rustchat_tui::dash::admin::{ActionRunner, ClusterAction};
 use rustchat_tui::dash::record::{Round, read_all};
 use rustchat_tui::dash::{self, Dashboard, Setup, view};

@@ -2,18 +2,18 @@
 //! the audit trail. Works without a leader.
 
 use super::audit::AuditReader;
-use crate::cli::connection::targets::find_targets;
-use crate::cli::console::output::{reader_closed, warn};
-use crate::cli::console::signals::Signals;
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::{SeekArgs, TargetArgs};
-use crate::config::SINGLE_CLIENT_PORT;
 use clap::Args;
 use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::duration;
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_cli_core::config::SINGLE_CLIENT_PORT;
+use rustchat_cli_core::connection::targets::find_targets;
+use rustchat_cli_core::console::output::{reader_closed, warn};
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::{SeekArgs, TargetArgs};
 use rustchat_net::security::Security;
 use rustchat_net::survey::{ask, ask_all, read_back};
 use rustchat_os::clock::now_ms;

@@ -1,14 +1,14 @@
 //! `rustchat hook test`: shows how a webhook would read the body on standard input.
 
-use crate::cli::connection::api::ask;
-use crate::cli::console::json::print;
-use crate::cli::outcome::{Failure, Outcome};
-use crate::cli::shared_args::CallArgs;
 use rustchat_admin_api::hooks::{
     Effect, Found, TESTED_BYTES, TestRequest, TestResult, TestedAlert,
 };
 use rustchat_admin_api::{HOOK_TEST, Request};
 use rustchat_chat::text::units::size_in_words;
+use rustchat_cli_core::connection::api::ask;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::{Failure, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use std::io::{IsTerminal, Read, stdin};
 
 pub(super) async fn run(hook: String, content_type: String, call: &CallArgs) -> Outcome {

@@ -3,11 +3,6 @@
 
 use super::hook_test;
 use super::print::{minute, print_list, print_secret, print_secrets};
-use crate::cli::connection::api::{ask, execute};
-use crate::cli::console::json::print;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::CallArgs;
 use clap::builder::BoolishValueParser;
 use clap::{Args, Subcommand};
 use rand::distr::{Alphanumeric, SampleString};
@@ -18,6 +13,11 @@ use rustchat_admin_api::hooks::{
 use rustchat_admin_api::{Answer, Empty, HOOKS, Request};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::name::{RoomName, UserName};
+use rustchat_cli_core::connection::api::{ask, execute};
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_webhooks::secret::Credential;
 use serde_json::json;

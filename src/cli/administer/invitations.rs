@@ -1,17 +1,17 @@
 //! `rustchat invite`. Codes are made here and shown once; the servers get only their hashes.
 
 use super::print::{minute, or_dash, print_list, print_secrets};
-use crate::cli::codes::new_code;
-use crate::cli::connection::api::{ask, execute};
-use crate::cli::console::output::warn;
-use crate::cli::console::qr_code::qr_code;
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::CallArgs;
 use clap::{Args, Subcommand, value_parser};
 use rustchat_admin_api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
 use rustchat_admin_api::{Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request, TYPED_ADD};
 use rustchat_chat::limits;
 use rustchat_chat::text::units::{duration, in_words};
+use rustchat_cli_core::codes::new_code;
+use rustchat_cli_core::connection::api::{ask, execute};
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::qr_code::qr_code;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_wire::invitation;
 use serde_json::json;

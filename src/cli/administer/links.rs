@@ -1,16 +1,16 @@
 //! `rustchat link`: lists other clusters, and says which ones this cluster trusts.
 
 use super::survey::{SurveyArgs, no_answer, survey};
-use crate::cli::connection::api::{done, execute, fetch, read};
-use crate::cli::console::json::{print_done, print_json};
-use crate::cli::console::output::print_text;
-use crate::cli::console::prompt::{ask_line, can_ask};
-use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::cli::shared_args::{CONNECTION, CallArgs, TargetArgs};
 use clap::{Arg, Subcommand};
 use rustchat_admin_api::cluster::{LinkAction, LinkRequest};
 use rustchat_admin_api::{Empty, LINKS, Request};
 use rustchat_chat::text::printable;
+use rustchat_cli_core::connection::api::{done, execute, fetch, read};
+use rustchat_cli_core::console::json::{print_done, print_json};
+use rustchat_cli_core::console::output::print_text;
+use rustchat_cli_core::console::prompt::{ask_line, can_ask};
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::{CONNECTION, CallArgs, TargetArgs};
 use rustchat_net::tls::Fingerprint;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::links::{LinkState, links};

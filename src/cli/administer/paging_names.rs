@@ -1,16 +1,16 @@
 //! Fetches the names of those who cannot be paged, which only administrators get. `status` works
 //! without them, so this never prompts and never fails.
 
-use crate::cli::connection::api::{done, endpoints};
-use crate::cli::connection::error::Error;
-use crate::cli::connection::http::{self, Endpoint};
-use crate::cli::console::prompt::can_ask;
-use crate::cli::machine::installed::named_file;
-use crate::cli::shared_args::TargetArgs;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use rustchat_admin_api::push::PagingReport;
 use rustchat_admin_api::{Empty, PAGING, Request};
+use rustchat_cli_core::connection::api::{done, endpoints};
+use rustchat_cli_core::connection::error::Error;
+use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::console::prompt::can_ask;
+use rustchat_cli_core::machine::installed::named_file;
+use rustchat_cli_core::shared_args::TargetArgs;
 use rustchat_report::NodeReport;
 use rustchat_report::paging::{Gaps, has_gaps};
 use std::time::Duration;

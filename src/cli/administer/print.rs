@@ -1,10 +1,10 @@
 //! Prints the answers to admin commands, as text or as JSON.
 
-use crate::cli::console::json::{json_text, print};
-use crate::cli::console::output::deliver_lines;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_admin_api::{Answer, Entry, List};
 use rustchat_chat::text::printable;
+use rustchat_cli_core::console::json::{json_text, print};
+use rustchat_cli_core::console::output::deliver_lines;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde_json::{Value, json};
 use std::io::{self, Write};
 use std::path::PathBuf;

@@ -1,12 +1,12 @@
 //! `rustchat push`.
 
-use crate::cli::connection::api::{ask, execute};
-use crate::cli::console::json::print;
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::CallArgs;
 use clap::Subcommand;
 use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, Rejection, ServerProbes};
 use rustchat_admin_api::{Empty, PUSH, Request};
+use rustchat_cli_core::connection::api::{ask, execute};
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::columns::{Column, lay_out};
 
 #[derive(Clone, Debug, Subcommand)]

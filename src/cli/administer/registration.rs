@@ -1,12 +1,12 @@
 //! `rustchat registration`.
 
-use crate::cli::connection::api::{ask, execute};
-use crate::cli::console::json::print;
-use crate::cli::outcome::Outcome;
-use crate::cli::shared_args::CallArgs;
 use clap::Args;
 use rustchat_admin_api::users::{self, PolicyRequest};
 use rustchat_admin_api::{Empty, REGISTRATION, Request};
+use rustchat_cli_core::connection::api::{ask, execute};
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::Outcome;
+use rustchat_cli_core::shared_args::CallArgs;
 use serde_json::{Map, Value};
 
 #[derive(Clone, Debug, Args)]

@@ -1,11 +1,6 @@
 //! `rustchat retention` and `rustchat quota`.
 
 use super::values::user;
-use crate::cli::connection::api::{ask, execute};
-use crate::cli::console::json::print;
-use crate::cli::console::prompt::{can_ask, confirm};
-use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::cli::shared_args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_admin_api::space::{
     Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
@@ -13,6 +8,11 @@ use rustchat_admin_api::space::{
 use rustchat_admin_api::{Empty, Entry, QUOTAS, RETENTION, Request, SCRUB};
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::text::units;
+use rustchat_cli_core::connection::api::{ask, execute};
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::prompt::{can_ask, confirm};
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::space::{age, size};
 use std::num::NonZeroU64;

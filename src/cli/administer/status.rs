@@ -3,15 +3,15 @@
 
 use super::paging_names::PagingNames;
 use super::survey::ANSWER_TIMEOUT;
-use crate::cli::connection::targets::find_targets;
-use crate::cli::console::output::reader_closed;
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::{SeekArgs, TargetArgs};
 use clap::Args;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::{duration, show_duration};
+use rustchat_cli_core::connection::targets::find_targets;
+use rustchat_cli_core::console::output::reader_closed;
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::{SeekArgs, TargetArgs};
 use rustchat_net::security::Security;
 use rustchat_net::survey::ask_and_confirm;
 use rustchat_os::clock::now_ms;

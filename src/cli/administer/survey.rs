@@ -1,10 +1,10 @@
 //! Asks all servers for their status, for lists that need no leader.
 
-use crate::cli::console::output::print_lines;
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::TargetArgs;
 use clap::Args;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::console::output::print_lines;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::TargetArgs;
 use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::NodeReport;
 use std::time::Duration;

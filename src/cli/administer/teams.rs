@@ -2,15 +2,15 @@
 
 use super::print::{or_dash, print_list};
 use super::values;
-use crate::cli::connection::api::ask;
-use crate::cli::console::json::print;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::Outcome;
-use crate::cli::shared_args::{CONNECTION, CallArgs, ConnectArgs, SeekArgs};
 use clap::{Args, Subcommand};
 use rustchat_admin_api::teams::{TeamChanged, TeamEntry, TeamRequest};
 use rustchat_admin_api::{Answer, Empty, Request, TEAMS};
 use rustchat_chat::name::UserName;
+use rustchat_cli_core::connection::api::ask;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::Outcome;
+use rustchat_cli_core::shared_args::{CONNECTION, CallArgs, ConnectArgs, SeekArgs};
 use rustchat_report::columns::{Column, lay_out};
 use std::path::PathBuf;
 

@@ -2,8 +2,8 @@
 
 use super::load_args::{LoadArgs, WindowArgs, whole_seconds};
 use super::trials::args::TrialArgs;
-use crate::cli::shared_args::TrustArgs;
 use clap::{Args, Subcommand, value_parser};
+use rustchat_cli_core::shared_args::TrustArgs;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum JobArgs {

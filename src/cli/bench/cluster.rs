@@ -2,11 +2,11 @@
 //! removed afterwards.
 
 use super::args::ClusterArgs;
-use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
-use crate::stores;
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::StoreUrl;
+use rustchat_cli_core::stores;
 use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;

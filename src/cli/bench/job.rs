@@ -1,10 +1,10 @@
 //! The first and the last step of every benchmark: its plan from the options, and its report.
 
 use super::load_args::LoadArgs;
-use crate::cli::console::output::output;
-use crate::cli::outcome::End;
 use rustchat_bench::{Bounds, Job, Plan, Report};
 use rustchat_chat::text::{printable_json, printable_lines};
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::outcome::End;
 use rustchat_client_core::Finding;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};

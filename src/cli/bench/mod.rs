@@ -8,9 +8,7 @@ mod load_args;
 mod open_files;
 mod trials;
 
-use super::console::signals::Signals;
 use super::outcome::{End, Failure, Kind, Outcome};
-use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
 use args::{IrcJobArgs, JobArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
@@ -20,6 +18,8 @@ use rustchat_bench::irc::{self, IrcPlan};
 use rustchat_bench::rooms::{self, RoomPlan};
 use rustchat_bench::search::{self, SearchPlan};
 use rustchat_bench::{Job, Plan, Report};
+use rustchat_cli_core::config::StoreUrl;
+use rustchat_cli_core::console::signals::Signals;
 use rustchat_net::security::Security;
 use serde::Serialize;
 

@@ -1,10 +1,10 @@
 //! Arguments of `rustchat chat`, also with `--send` and `--tail`.
 
-use crate::cli::shared_args::ConnectArgs;
 use clap::{ArgGroup, Args};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::shared_args::ConnectArgs;
 use std::path::PathBuf;
 use std::time::Duration;
 

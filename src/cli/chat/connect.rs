@@ -1,16 +1,18 @@
 //! Turns command line options into what the client library needs: names, addresses, passwords and
 //! cluster keys.
 
-use crate::cli::codes::PastedLink;
-use crate::cli::console::output::warn;
-use crate::cli::console::prompt::{ask, ask_new, can_ask, confirm, password_from, warn_if_weak};
-use crate::cli::outcome::{Failure, Kind};
-use crate::cli::shared_args::ConnectArgs;
-use crate::config::chat_settings::ChatSettings;
-use crate::config::{self, ConfigError};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::name::UserName;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::codes::PastedLink;
+use rustchat_cli_core::config::chat_settings::ChatSettings;
+use rustchat_cli_core::config::{self, ConfigError};
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::prompt::{
+    ask, ask_new, can_ask, confirm, password_from, warn_if_weak,
+};
+use rustchat_cli_core::outcome::{Failure, Kind};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::device::Device;
 use rustchat_client_core::{Account, ClientConfig, ClientError, Finding, stand_in};
 use rustchat_net::dns as names;

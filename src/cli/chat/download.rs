@@ -2,14 +2,14 @@
 
 use super::args::message_id;
 use super::session::{self, Offline, ScriptClient, with_client};
-use crate::cli::console::output::{output, print_lines};
-use crate::cli::machine::reserve::Reserve;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use clap::Args;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::console::output::{output, print_lines};
+use rustchat_cli_core::machine::reserve::Reserve;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::export::message_object::FileObject;
 use rustchat_client_core::{Client, Download};
 use std::io::{self, IsTerminal, Write};

@@ -2,14 +2,14 @@
 
 use super::recipient::full_name;
 use super::session::{Offline, ScriptClient, with_client};
-use crate::cli::console::output::{output, warn};
-use crate::cli::machine::archive::already_exists;
-use crate::cli::machine::reserve::Reserve;
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::console::output::{output, warn};
+use rustchat_cli_core::machine::archive::already_exists;
+use rustchat_cli_core::machine::reserve::Reserve;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::export::{
     ExportError, ExportRequest, export, export_to, export_with_files,

@@ -3,13 +3,13 @@
 
 use super::account::try_log_in;
 use super::connect::{LAST_USER, ask_password, last_user, password_command};
-use crate::cli::codes::PastedLink;
-use crate::cli::console::output::warn;
-use crate::cli::console::prompt::{ask_again, ask_line, confirm};
-use crate::cli::outcome::{Failure, Kind};
-use crate::cli::shared_args::ConnectArgs;
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::codes::PastedLink;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::prompt::{ask_again, ask_line, confirm};
+use rustchat_cli_core::outcome::{Failure, Kind};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::device::Device;
 use rustchat_client_core::{ClientConfig, ClientError};
 use rustchat_wire::invitation::INVALID_LINK;

@@ -1,6 +1,6 @@
 //! Tells the user of a new device, on standard error, that its login waits for a majority.
 
-use crate::cli::console::output::warn;
+use rustchat_cli_core::console::output::warn;
 use rustchat_client_core::{Client, ClientEvent};
 use rustchat_wire::message::ClusterState;
 

@@ -2,9 +2,9 @@
 
 use super::args::ChatArgs;
 use super::connect::own_settings;
-use crate::cli::outcome::Failure;
-use crate::config::ConfigError;
-use crate::config::chat_settings::ChatSettings;
+use rustchat_cli_core::config::ConfigError;
+use rustchat_cli_core::config::chat_settings::ChatSettings;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_tui::chat::ChatOptions;
 use rustchat_tui::chat::settings::{
     Clock, Graphics, Notifications, NotifyMethod, Panes, PresenceChoice, Reading, Settings, When,

@@ -4,11 +4,11 @@
 use super::args::message_id;
 use super::lines::{Lines, Piece};
 use super::recipient::{full_name, recipient};
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::command::Target;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::{Client, ClientError, LocalId, Recipient, WaitingState};
 use rustchat_tui::chat::emoji;
 use rustchat_webhooks::split;

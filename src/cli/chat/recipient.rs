@@ -1,11 +1,11 @@
 //! Finds the user or the room that an option names.
 
-use crate::cli::console::output::warn;
-use crate::cli::outcome::Failure;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_client_core::{Client, ClientError, FoundUser};
 use std::time::Duration;
 

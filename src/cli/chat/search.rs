@@ -3,13 +3,13 @@
 
 use super::print::{describe_and_print, print};
 use super::session::{Offline, ScriptClient, with_client};
-use crate::cli::console::output::{output, warn};
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use clap::Args;
 use jiff::tz::TimeZone;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
+use rustchat_cli_core::console::output::{output, warn};
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery};
 use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;

@@ -4,14 +4,14 @@ use super::args::ChatArgs;
 use super::connect::{ask_password, ask_which, client_config};
 use super::first_login;
 use super::login_notice::LoginNotice;
-use crate::cli::console::output::{file, warn};
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Kind as ConversationKind;
+use rustchat_cli_core::console::output::{file, warn};
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::export::message_object::{FileObject, naming_files};
 use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, StartOptions,

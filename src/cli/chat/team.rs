@@ -1,14 +1,14 @@
 //! `rustchat team set --user`: replaces a team's members without admin rights.
 
 use super::session::{Offline, ScriptClient, with_client};
-use crate::cli::console::json::print;
-use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::teams::{TeamChanged, members_text};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{Client, ClientError, ClientEvent};
 use std::pin::pin;
 use std::time::Duration;

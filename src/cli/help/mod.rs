@@ -2,8 +2,8 @@
 //! place instead of under every command.
 
 use super::args::{AdminArgs, Cli, ConnectArgs, SeekArgs};
-use super::shared_args::CONNECTION;
 use clap::{Arg, Args, Command, CommandFactory};
+use rustchat_cli_core::shared_args::CONNECTION;
 
 /// At most 40 lines of 80 columns.
 const OVERVIEW: &str = include_str!("overview.txt");

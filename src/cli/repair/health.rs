@@ -1,12 +1,12 @@
 //! `rustchat health`: the checks of one server. Works without a leader.
 
-use crate::cli::console::json::print_json;
-use crate::cli::console::output::print_text;
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::{End, Outcome};
-use crate::cli::shared_args::TargetArgs;
 use clap::Args;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::console::json::print_json;
+use rustchat_cli_core::console::output::print_text;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::{End, Outcome};
+use rustchat_cli_core::shared_args::TargetArgs;
 use rustchat_net::survey::ask;
 use rustchat_report::health as probes;
 use rustchat_report::health::{Check, lines, ready};

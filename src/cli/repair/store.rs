@@ -1,18 +1,18 @@
 //! `rustchat store check`: inspects the data directory or database of a stopped server.
 
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::output;
-use crate::cli::console::progress::Meter;
-use crate::cli::machine::data_location::DataLocationArgs;
-use crate::cli::machine::data_owner::KeepOwner;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::stores;
 use clap::{Args, Subcommand};
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::recovery::entries::commands;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::rows;
 use rustchat_chat::text::units::size_in_words;
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::machine::data_location::DataLocationArgs;
+use rustchat_cli_core::machine::data_owner::KeepOwner;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::stores;
 use rustchat_store::check::{self, Replay, Report, StoppedStore, StoreSummary};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{SnapshotPage, StoreError};

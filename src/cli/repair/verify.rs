@@ -1,11 +1,11 @@
 //! `rustchat verify`: lets one server compare the data of all, and prints the result.
 
-use crate::cli::connection::api::{done, fetch};
-use crate::cli::console::json::print;
-use crate::cli::outcome::{End, Outcome};
-use crate::cli::shared_args::CallArgs;
 use rustchat_admin_api::cluster::Verified;
 use rustchat_admin_api::{Empty, Request, VERIFY};
+use rustchat_cli_core::connection::api::{done, fetch};
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::{End, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::verification::Agreement;
 
 pub(crate) async fn verify(args: &CallArgs) -> Outcome {

@@ -1,15 +1,15 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
 use super::server::prerequisites;
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::output;
-use crate::cli::machine::effective_config::{Effective, SettingRow, document};
-use crate::cli::machine::setting_args::{AFTER_HELP, SettingArgs};
-use crate::cli::machine::{data, service};
-use crate::cli::outcome::{End, Failure, Outcome};
 use crate::page;
 use clap::Subcommand;
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::machine::effective_config::{Effective, SettingRow, document};
+use rustchat_cli_core::machine::setting_args::{AFTER_HELP, SettingArgs};
+use rustchat_cli_core::machine::{data, service};
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use rustchat_net::https::HttpsClient;
 use rustchat_report::gateways;
 use rustchat_server::GatewayCheck;

@@ -1,10 +1,10 @@
 //! `rustchat demo`: runs the demo until the user quits or a signal arrives.
 
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::demo;
 use clap::Args;
 use rustchat_chat::name::UserName;
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 
 #[derive(Clone, Debug, Args)]
 pub struct DemoArgs {

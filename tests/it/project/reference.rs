@@ -63,7 +63,7 @@ fn server_settings_have_their_keys_variables_flags_and_defaults() {
 
 #[test]
 fn chat_settings_have_their_keys() {
-    let source = read("src/config/chat_settings.rs");
+    let source = read("crates/cli-core/src/config/chat_settings.rs");
     let keys = string_literals(between(&source, "const KEYS", "\n];").unwrap());
     assert_eq!(first_column(&rows("chat-settings.md", ["key", "default", "meaning"])), keys);
 }

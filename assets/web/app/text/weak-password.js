@@ -1,4 +1,4 @@
-// Tells whether a password is easy to guess. src/cli/console/weak_password.rs explains the rule.
+// Tells whether a password is easy to guess. crates/cli-core/src/console/weak_password.rs explains the rule.
 
 import { preparedPassword } from "./password.js";
 

@@ -1,10 +1,10 @@
 //! Arguments of `rustchat backup`.
 
-use crate::cli::machine::data_location::{DataLocationArgs, StoreLocationArgs};
-use crate::cli::shared_args::AdminArgs;
 use clap::builder::FalseyValueParser;
 use clap::{Args, Subcommand};
 use rustchat_backup::BackupRequest;
+use rustchat_cli_core::machine::data_location::{DataLocationArgs, StoreLocationArgs};
+use rustchat_cli_core::shared_args::AdminArgs;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Subcommand)]

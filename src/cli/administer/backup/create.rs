@@ -7,23 +7,23 @@ use super::report::{document, print_verdict};
 use super::rotation::Encoding;
 use super::target::BackupFile;
 use super::{fetch, rotation};
-use crate::cli::connection::api::{endpoints, read};
-use crate::cli::connection::error::Error;
-use crate::cli::connection::http::{self, Endpoint};
-use crate::cli::connection::selection::{Need, select};
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::{print_line, warn};
-use crate::cli::machine::archive::failed;
-use crate::cli::machine::data_location::{
-    DataLocationArgs, node_id_at, ran_with_database, with_store,
-};
-use crate::cli::machine::data_owner::KeepOwner;
-use crate::cli::machine::reserve::{Reserve, local_data};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::runtime::wait_for;
 use rustchat_admin_api::{BACKUP, Empty, Request, ResultCode};
 use rustchat_backup::of_stopped;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::connection::api::{endpoints, read};
+use rustchat_cli_core::connection::error::Error;
+use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::connection::selection::{Need, select};
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::{print_line, warn};
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::machine::data_location::{
+    DataLocationArgs, node_id_at, ran_with_database, with_store,
+};
+use rustchat_cli_core::machine::data_owner::KeepOwner;
+use rustchat_cli_core::machine::reserve::{Reserve, local_data};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::runtime::wait_for;
 use rustchat_os::priority::lower_priority_moderately;
 use rustchat_store::check::DataLocation;
 use rustchat_store::embedded;

@@ -2,9 +2,9 @@
 
 #![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
 
-use crate::cli::outcome::{Failure, Kind};
 use age::stream::StreamWriter;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
+use rustchat_cli_core::outcome::{Failure, Kind};
 use std::fs::File;
 use std::io::{self, BufRead, Read, Write};
 use std::path::{Path, PathBuf};

@@ -1,12 +1,12 @@
 //! Downloads a backup from a running server.
 
 use super::target::BackupFile;
-use crate::cli::connection::error::Error;
-use crate::cli::connection::http::{self, Endpoint};
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::cluster::BackupQuery;
 use rustchat_admin_api::{Answer, BACKUP, Request};
 use rustchat_backup::BackupRequest;
+use rustchat_cli_core::connection::error::Error;
+use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::outcome::{Failure, Kind};
 
 /// Downloads a backup into `to`. Returns `false` if no connection is possible.
 pub(super) async fn fetch(

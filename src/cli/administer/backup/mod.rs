@@ -14,13 +14,13 @@ mod restore;
 mod rotation;
 mod target;
 
-use crate::cli::console::json::print_json_line;
-use crate::cli::outcome::Outcome;
 use args::BackupCommand;
 use encryption::Identities;
 use read::{about, open, verify};
 use report::{document, print, print_verdict};
 use rustchat_backup::inspect;
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::outcome::Outcome;
 
 pub(crate) fn run(command: &BackupCommand) -> Outcome {
     match command {

@@ -2,13 +2,12 @@
 
 use super::compression::decompress;
 use super::encryption::Identities;
-use crate::cli::console::progress::Meter;
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::{BackupError, Checked, check};
-use rustchat_store::StoreError;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::outcome::Failure;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 /// The first bytes of an encrypted file, and of one that `age --armor` wrote.
@@ -70,27 +69,4 @@ pub(super) fn verify(file: &Path, identities: &Identities) -> Result<Verified, F
 pub(super) fn about(file: &Path, error: impl Into<Failure>) -> Failure {
     let failure = error.into();
     Failure { kind: failure.kind, error: failure.error.context(file.display().to_string()) }
-}
-
-impl From<BackupError> for Failure {
-    fn from(error: BackupError) -> Self {
-        match error {
-            BackupError::Store(StoreError::NotOurs(text)) | BackupError::Refused(text) => {
-                Self::text(Kind::Refused, text)
-            }
-            BackupError::Store(error) => error.into(),
-            BackupError::Damaged(_) => Self::new(Kind::Data, error),
-            // Decryption and decompression report changed and missing bytes as errors of the read.
-            BackupError::Io(why)
-                if matches!(why.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof) =>
-            {
-                BackupError::Damaged(why.to_string()).into()
-            }
-            BackupError::Io(why) if why.kind() == ErrorKind::StorageFull => {
-                Self::new(Kind::Refused, why)
-            }
-            BackupError::Io(_) => Self::new(Kind::Io, error),
-            BackupError::NoQuorum | BackupError::NoHolder(_) => Self::new(Kind::Unavailable, error),
-        }
-    }
 }

@@ -1,12 +1,12 @@
 //! Prints what a backup contains.
 
-use crate::cli::console::output::{output, print_line, warn};
-use crate::cli::outcome::{End, Outcome};
 use rustchat_backup::Checked;
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::text::units::size_in_words;
+use rustchat_cli_core::console::output::{output, print_line, warn};
+use rustchat_cli_core::outcome::{End, Outcome};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::path::Path;

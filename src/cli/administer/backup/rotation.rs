@@ -1,9 +1,9 @@
 //! Backups in a directory, named by cluster and time, of which only the newest are kept.
 
-use crate::cli::machine::archive::failed;
-use crate::cli::outcome::Failure;
 use jiff::Timestamp;
 use jiff::civil::DateTime;
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::outcome::Failure;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -2,12 +2,12 @@
 
 use super::compression::Compressor;
 use super::encryption::{Encrypter, Identities};
-use crate::cli::console::progress::Meter;
-use crate::cli::machine::archive::{already_exists, failed};
-use crate::cli::machine::reserve::Reserve;
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::progress::Progress;
 use rustchat_chat::text::units::size_in_words;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::machine::archive::{already_exists, failed};
+use rustchat_cli_core::machine::reserve::Reserve;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;

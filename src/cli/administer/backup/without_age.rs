@@ -1,6 +1,6 @@
 //! Stands in for the encryption of backups in a program that was built without the feature `age`.
 
-use crate::cli::outcome::Failure;
+use rustchat_cli_core::outcome::Failure;
 use std::fs::File;
 use std::io::{self, BufRead, Read};
 use std::path::PathBuf;

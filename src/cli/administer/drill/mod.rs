@@ -3,17 +3,17 @@
 mod report;
 
 use super::{push, values};
-use crate::cli::connection::failover::Failover;
-use crate::cli::console::json::print;
-use crate::cli::console::output::warn;
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::CallArgs;
 use clap::Args;
 use rustchat_admin_api::push::{DRILL_BOT, DrillId, DrillReport, DrillRequest, NewDrill};
 use rustchat_admin_api::{DRILL_PROGRESS, DRILLS, Request};
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::connection::failover::Failover;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -1,10 +1,10 @@
 //! Arguments of `member`, `leader`, `drain` and `undrain`.
 
 use crate::cli::administer::survey::SurveyArgs;
-use crate::cli::shared_args::{CallArgs, node_id_parser};
 use clap::{Args, Subcommand};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::shared_args::{CallArgs, node_id_parser};
 use std::time::Duration;
 
 #[derive(Clone, Debug, Subcommand)]

@@ -1,11 +1,11 @@
 //! Shows the members and the leader from what the servers report. Works without a leader.
 
 use crate::cli::administer::survey::{no_answer, survey};
-use crate::cli::console::json::print_json;
-use crate::cli::console::output::{print_lines, print_text};
-use crate::cli::outcome::{End, Outcome};
-use crate::cli::shared_args::TargetArgs;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::console::json::print_json;
+use rustchat_cli_core::console::output::{print_lines, print_text};
+use rustchat_cli_core::outcome::{End, Outcome};
+use rustchat_cli_core::shared_args::TargetArgs;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::judge::judge;
 use rustchat_report::{NodeReport, document};

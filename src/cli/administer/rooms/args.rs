@@ -2,11 +2,11 @@
 
 use super::switch_args::{SETTINGS, SwitchArgs};
 use crate::cli::administer::values::user;
-use crate::cli::shared_args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::name::{NameError, RoomName, UserName, fold_guest};
 use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::RoomRole;
+use rustchat_cli_core::shared_args::CallArgs;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoomsCommand {

@@ -4,12 +4,6 @@ pub(crate) mod args;
 mod switch_args;
 
 use super::print::{flags, minute, print_list};
-use crate::cli::connection::api::{ask, execute, pages};
-use crate::cli::console::json::print_json;
-use crate::cli::console::output::warn;
-use crate::cli::console::prompt::confirm_by_typing;
-use crate::cli::outcome::{Failure, Outcome};
-use crate::cli::shared_args::CallArgs;
 use args::{NamedRoomArgs, RoomsCommand};
 use rustchat_admin_api::rooms::{
     CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,
@@ -20,6 +14,12 @@ use rustchat_chat::name::RoomName;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_of_word;
 use rustchat_chat::rows::RoomRole;
+use rustchat_cli_core::connection::api::{ask, execute, pages};
+use rustchat_cli_core::console::json::print_json;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::prompt::confirm_by_typing;
+use rustchat_cli_core::outcome::{Failure, Outcome};
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_report::columns::{Column, lay_out};
 use serde::Serialize;
 use std::cmp::Reverse;

@@ -1,10 +1,10 @@
 //! Arguments of `rustchat user`.
 
 use crate::cli::administer::values::OnOff;
-use crate::cli::shared_args::CallArgs;
 use clap::{Args, Subcommand};
 use rustchat_chat::name::UserName;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::shared_args::CallArgs;
 use rustchat_import::args::SheetArgs;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -2,14 +2,14 @@
 
 use super::args::NamedArgs;
 use super::requests::{conversations, description, devices, send};
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::warn;
-use crate::cli::console::progress::Meter;
-use crate::cli::machine::reserve::Reserve;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::users::{Exported, ExportedFile, MessageEntry, Order};
 use rustchat_chat::files::safe_name;
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::machine::reserve::Reserve;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde::Serialize;
 use std::io::{self, Write as _};
 use std::path::Path;

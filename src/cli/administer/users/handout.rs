@@ -1,10 +1,10 @@
 //! The list of passwords or links that an administrator hands out, by a mail merge for example.
 
 use crate::cli::administer::print::print_secrets;
-use crate::cli::console::json::print;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_admin_api::Answer;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_import::cell;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;

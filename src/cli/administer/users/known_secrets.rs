@@ -1,7 +1,7 @@
 //! Tells an administrator which ways into the chat a disabled or deleted user may still know.
 
-use crate::cli::console::output::warn;
 use rustchat_admin_api::leavers::Access;
+use rustchat_cli_core::console::output::warn;
 use std::collections::BTreeSet;
 
 /// Only counts the unlikely ones, so it suits a command that can be repeated.

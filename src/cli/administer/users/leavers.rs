@@ -3,11 +3,11 @@
 use super::args::ImportArgs;
 use super::handout::warn_about;
 use super::known_secrets;
-use crate::cli::connection::api::ask;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::leavers::{DisableRequest, LeftBehind};
 use rustchat_admin_api::{DISABLE_USERS, Request};
+use rustchat_cli_core::connection::api::ask;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_import::leavers::Plan;
 use rustchat_import::row::UserRow;
 use serde::Serialize;

@@ -1,14 +1,14 @@
 //! Puts imported users into the rooms that their rows name.
 
-use crate::cli::connection::api::{ask, pages};
-use crate::cli::console::output::warn;
-use crate::cli::outcome::Failure;
-use crate::cli::shared_args::AdminArgs;
 use rustchat_admin_api::rooms::{JoinRequest, RoomEntry, RoomQuery, RoomRequest};
 use rustchat_admin_api::{Empty, List, ROOMS, Request};
 use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::rooms::Switch;
+use rustchat_cli_core::connection::api::{ask, pages};
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::Failure;
+use rustchat_cli_core::shared_args::AdminArgs;
 use rustchat_import::row::{Problem, UserRow};
 use std::collections::BTreeMap;
 

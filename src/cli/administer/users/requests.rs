@@ -1,13 +1,13 @@
 //! Requests to the admin API about users.
 
 use super::args::NamedArgs;
-use crate::cli::connection::api::{ask, pages};
-use crate::cli::outcome::Failure;
-use crate::cli::shared_args::AdminArgs;
 use rustchat_admin_api::users::{
     ConversationEntry, Described, DeviceEntry, Order, UserEntry, UserQuery, UserRequest,
 };
 use rustchat_admin_api::{Answer, List, Request, USERS};
+use rustchat_cli_core::connection::api::{ask, pages};
+use rustchat_cli_core::outcome::Failure;
+use rustchat_cli_core::shared_args::AdminArgs;
 use serde::de::DeserializeOwned;
 
 pub(super) async fn present_users(admin: &AdminArgs) -> Result<List<UserEntry>, Failure> {

@@ -2,9 +2,9 @@
 
 use super::args::ImportArgs;
 use super::requests::present_users;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_admin_api::users::UserEntry;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_import::args::SheetArgs;
 use rustchat_import::{Sheet, Upgrade};
 use std::fmt::Display;
@@ -58,7 +58,7 @@ fn content(file: &Path) -> io::Result<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::codes::new_code;
+    use rustchat_cli_core::codes::new_code;
     use rustchat_import::cell;
 
     #[test]

@@ -1,13 +1,13 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::cli::connection::api;
-use crate::cli::shared_args::AdminArgs;
 use crate::demo::servers::Servers;
 use async_trait::async_trait;
 use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
 use rustchat_admin_api::{Empty, RETENTION, Request};
 use rustchat_bench::trials::{ClusterControl, DiskUse};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::connection::api;
+use rustchat_cli_core::shared_args::AdminArgs;
 use rustchat_store::embedded::SPARE;
 use serde_json::json;
 use std::fs::Metadata;

@@ -7,8 +7,6 @@ mod cluster_control;
 use super::cluster::{start, wait_until_ready};
 use super::job::{plan, progress, show};
 use super::open_files;
-use crate::cli::outcome::End;
-use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
     ConnectionsArgs, FailoverArgs, FilesArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
@@ -19,6 +17,8 @@ use rustchat_bench::trials::{
     connections, failover, files, history, links, presence, push, shards,
 };
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::StoreUrl;
+use rustchat_cli_core::outcome::End;
 use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use std::time::Duration;

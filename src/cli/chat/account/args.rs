@@ -1,8 +1,8 @@
 //! Arguments of `devices`, `irc`, `logout`, `ntfy` and `passwd`.
 
-use crate::cli::shared_args::ConnectArgs;
 use clap::{Args, Subcommand};
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::shared_args::ConnectArgs;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -3,14 +3,14 @@
 use super::args::{DevicesArgs, DevicesCommand};
 use super::{log_in, revoke_device};
 use crate::cli::chat::connect::client_config;
-use crate::cli::console::json::print_done;
-use crate::cli::console::output::{print_lines, warn};
-use crate::cli::outcome::{End, Failure, Outcome};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
+use rustchat_cli_core::console::json::print_done;
+use rustchat_cli_core::console::output::{print_lines, warn};
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use rustchat_client_core::{Client, ClientError};
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_wire::message::DeviceInfo;

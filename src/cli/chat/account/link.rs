@@ -1,11 +1,11 @@
 //! `rustchat devices add`: makes a link that logs one browser in, without the password.
 
-use crate::cli::console::json::print;
-use crate::cli::console::qr_code::qr_code;
-use crate::cli::outcome::{Failure, Kind, Outcome};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::text::units::in_words;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::qr_code::qr_code;
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
 use rustchat_client_core::Client;
 use rustchat_server::device_link::NewLink;
 use serde_json::json;

@@ -3,8 +3,8 @@
 use super::args::LogoutArgs;
 use super::{log_in_once, revoke_device};
 use crate::cli::chat::connect::{client_config, state_dir};
-use crate::cli::console::output::{print_lines, warn};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::console::output::{print_lines, warn};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::ClientError;
 use rustchat_client_core::device::{Device, DeviceSummary};
 use rustchat_tui::chat::erase_texts;

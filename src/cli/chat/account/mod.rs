@@ -13,11 +13,11 @@ pub(crate) mod passwd;
 
 use super::connect::ask_password;
 use super::login_notice::LoginNotice;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{Failure, Kind};
-use crate::cli::shared_args::ConnectArgs;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::push::PagingWarning;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{Failure, Kind};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions,
 };

@@ -3,14 +3,14 @@
 use super::LOGIN_TIMEOUT;
 use crate::cli::chat::connect::client_config;
 use crate::cli::chat::session::{Offline, ScriptClient, with_client};
-use crate::cli::console::json::print;
-use crate::cli::outcome::{Failure, Outcome};
-use crate::cli::shared_args::ConnectArgs;
 use clap::Args;
 use jiff::tz::TimeZone;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::time::rfc3339;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::outcome::{Failure, Outcome};
+use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{Client, ClientError, ClientEvent, PeopleUpdate};
 use rustchat_os::clock::now_ms;
 use rustchat_tui::chat::off_duty;

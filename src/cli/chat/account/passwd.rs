@@ -3,10 +3,10 @@
 use super::args::PasswdArgs;
 use super::{log_in, subscribed};
 use crate::cli::chat::connect::client_config;
-use crate::cli::console::output::{print_lines, warn};
-use crate::cli::console::prompt::{ask, ask_new, new_password_from};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::console::output::{print_lines, warn};
+use rustchat_cli_core::console::prompt::{ask, ask_new, new_password_from};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::{ClientError, NewPassword};
 
 /// Changes the password, and logs the other devices out unless `--keep-devices` is given.

@@ -2,12 +2,12 @@
 
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::lines::Piece;
-use crate::cli::outcome::Failure;
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_tui::chat::emoji;
 use std::time::Duration;

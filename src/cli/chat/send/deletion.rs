@@ -6,12 +6,12 @@ use super::progress::Progress;
 use super::texts::TextSender;
 use crate::cli::chat::lines::{Batch, Piece};
 use crate::cli::chat::recipient::recipient;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits::OWNER_ANSWER_TIME;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::{Client, ClientEvent, LocalId, WaitingState};
 use tokio::time::timeout;
 

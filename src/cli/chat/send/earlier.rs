@@ -1,7 +1,7 @@
 //! Waits for the messages and files that earlier runs have left in the outbox.
 
-use crate::cli::console::output::warn;
 use rustchat_chat::command::Target;
+use rustchat_cli_core::console::output::warn;
 use rustchat_client_core::{Client, Recipient, WaitingFile, WaitingMessage, WaitingState};
 use std::time::Duration;
 use tokio::time::timeout;

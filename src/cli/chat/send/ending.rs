@@ -1,7 +1,7 @@
 //! The ways in which `--send` ends.
 
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
 use std::time::Duration;
 
 pub(super) enum Ending {

@@ -8,11 +8,11 @@ use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::print::print_json;
 use crate::cli::chat::recipient::{full_name, recipient};
 use crate::cli::chat::session::{self, ScriptClient};
-use crate::cli::console::output::output;
-use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{Failure, Outcome};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::push::Urgency;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::outcome::{Failure, Outcome};
 use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
     Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,

@@ -3,10 +3,10 @@
 
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::session::ScriptClient;
-use crate::cli::console::output::warn;
-use crate::cli::outcome::{End, Outcome};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::push::Reach;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::{End, Outcome};
 use rustchat_client_core::{Client, ClientEvent};
 use rustchat_wire::message::{UrgentInfo, UrgentRecipient};
 use std::collections::BTreeSet;

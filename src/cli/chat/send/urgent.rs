@@ -1,8 +1,8 @@
 //! `--urgent` on servers that cannot do all that it asks for.
 
-use crate::cli::console::output::warn;
-use crate::cli::outcome::End;
 use rustchat_chat::refusal::Refusal;
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::outcome::End;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_tui::chat::push::{NOT_URGENT, describe_state};
 use rustchat_wire::message::PushState;

@@ -1,8 +1,8 @@
 //! The commands that the administrator runs next.
 
-use crate::cli::console::shell;
 use rustchat_backup::recovery::history::donors;
 use rustchat_backup::recovery::plan::Plan;
+use rustchat_cli_core::console::shell;
 use std::path::Path;
 
 /// The commands that copy the other servers' history to `best`, once it is recovered.

@@ -1,7 +1,7 @@
 //! Arguments of `rustchat recover`.
 
-use crate::cli::machine::data_location::DataLocationArgs;
 use clap::Subcommand;
+use rustchat_cli_core::machine::data_location::DataLocationArgs;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Subcommand)]

@@ -8,15 +8,15 @@ mod advice;
 pub(crate) mod plan_file;
 mod quorum;
 
-use crate::cli::console::output::{output, print_line};
-use crate::cli::machine::data_location::DataLocationArgs;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use advice::{merge_steps, quorum_command};
 use args::RecoverCommand;
 use plan_file::make_plan;
 use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::{history, plan};
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_cli_core::console::output::{output, print_line};
+use rustchat_cli_core::machine::data_location::DataLocationArgs;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};

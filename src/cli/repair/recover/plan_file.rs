@@ -1,14 +1,13 @@
 //! Makes the plan of a stopped server, and reads and writes plans as files.
 
-use crate::cli::console::progress::Meter;
-use crate::cli::machine::data_location::{ServerData, refused};
-use crate::cli::machine::data_owner::KeepOwner;
-use crate::cli::outcome::{Failure, Kind};
-use crate::stores;
-use rustchat_backup::recovery::error::PlanError;
 use rustchat_backup::recovery::plan::{MergedPlans, Plan, SCHEMA};
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::time::rfc3339;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::machine::data_location::{ServerData, refused};
+use rustchat_cli_core::machine::data_owner::KeepOwner;
+use rustchat_cli_core::outcome::{Failure, Kind};
+use rustchat_cli_core::stores;
 use rustchat_os::clock::now_ms;
 use rustchat_store::check::Survey;
 use serde::Serialize;
@@ -65,14 +64,4 @@ pub(crate) fn write(path: &Path, document: &impl Serialize) -> Result<(), Failur
     file.write_all(printable_json(&text).as_bytes()).map_err(failed)?;
     file.write_all(b"\n").map_err(failed)?;
     file.sync_all().map_err(failed)
-}
-
-impl From<PlanError> for Failure {
-    fn from(error: PlanError) -> Self {
-        match error {
-            PlanError::Store(error) => error.into(),
-            PlanError::Damaged(_) | PlanError::NodeId(_) => Self::new(Kind::Data, error),
-            _ => Self::new(Kind::Refused, error),
-        }
-    }
 }

@@ -3,27 +3,26 @@
 
 use super::advice::merge_steps;
 use super::plan_file::{make_plan, read};
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::print_line;
-use crate::cli::console::progress::Meter;
-use crate::cli::machine::data_location::{DataLocationArgs, refused, with_store};
-use crate::cli::machine::data_owner::KeepOwner;
-use crate::cli::machine::installed::Machine;
-use crate::cli::machine::reserve::{Reserve, check_database};
-use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::cli::runtime::wait_for;
-use crate::cli::shared_args::TrustArgs;
-use crate::stores;
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::quorum::{check, recover};
 use rustchat_backup::recovery::{plan, rollback};
 use rustchat_chat::text::time::rfc3339;
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::print_line;
+use rustchat_cli_core::console::progress::Meter;
+use rustchat_cli_core::machine::data_location::{DataLocationArgs, refused, with_store};
+use rustchat_cli_core::machine::data_owner::KeepOwner;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::machine::reserve::{Reserve, check_database};
+use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
+use rustchat_cli_core::runtime::wait_for;
+use rustchat_cli_core::shared_args::TrustArgs;
+use rustchat_cli_core::stores;
 use rustchat_net::survey::ask_and_confirm;
-use rustchat_raft::recovery;
 use rustchat_report::judge::{Verdict, judge};
 use rustchat_store::check::DataLocation;
-use rustchat_store::{StoreError, embedded};
+use rustchat_store::embedded;
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
@@ -124,16 +123,6 @@ async fn copy_aside(location: &DataLocation) -> Result<String, Failure> {
         DataLocation::Database(database) => {
             check_database(database, |documents| documents).await?;
             stores::mongo().map_err(refused)?.copy_aside(database).await.map_err(refused)
-        }
-    }
-}
-
-impl From<recovery::RecoveryError> for Failure {
-    fn from(error: recovery::RecoveryError) -> Self {
-        match error {
-            recovery::RecoveryError::Store(StoreError::NotOurs(text))
-            | recovery::RecoveryError::Refused(text) => Self::text(Kind::Refused, text),
-            recovery::RecoveryError::Store(error) => error.into(),
         }
     }
 }

@@ -1,19 +1,19 @@
 //! `rustchat support-bundle`: collects the parts of a bundle, and writes its archive.
 
 use super::{Bundle, TOP, logs};
-use crate::cli::connection::http::{self, Endpoint};
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::output;
-use crate::cli::machine::archive;
-use crate::cli::machine::effective_config::{self, Effective};
-use crate::cli::machine::installed::{self, Machine};
-use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::shared_args::TargetArgs;
-use crate::config::ConfigError;
 use clap::Args;
 use rustchat_admin_api::METRICS;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::config::ConfigError;
+use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::machine::archive;
+use rustchat_cli_core::machine::effective_config::{self, Effective};
+use rustchat_cli_core::machine::installed::{self, Machine};
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::shared_args::TargetArgs;
 use rustchat_net::survey::{ask_and_confirm, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;

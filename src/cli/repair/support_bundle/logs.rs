@@ -3,9 +3,9 @@
 //! the texts of audit lines, which reveal who logged in from where.
 
 use super::Bundle;
-use crate::cli::machine::installed::Machine;
-use crate::config::secrets::hidden_in;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::config::secrets::hidden_in;
+use rustchat_cli_core::machine::installed::Machine;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};

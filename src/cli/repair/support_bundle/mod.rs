@@ -4,9 +4,9 @@
 pub(crate) mod collect;
 mod logs;
 
-use crate::cli::machine::archive::Files;
-use crate::config::secrets::hidden_in;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::config::secrets::hidden_in;
+use rustchat_cli_core::machine::archive::Files;
 use std::fmt::Display;
 
 /// The directory in the archive.

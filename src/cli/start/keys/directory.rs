@@ -1,10 +1,10 @@
 //! The directory of the keys, and the owner of its files.
 
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::Failure;
-use crate::config;
-use crate::config::dirs::keys_of_data;
 use clap::Args;
+use rustchat_cli_core::config;
+use rustchat_cli_core::config::dirs::keys_of_data;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::Failure;
 use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::{MetadataExt, lchown};

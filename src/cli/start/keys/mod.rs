@@ -4,16 +4,16 @@
 mod directory;
 mod web_keys;
 
-use crate::cli::console::json::print;
-use crate::cli::console::output::output;
-use crate::cli::machine::installed::{Machine, named_file};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::shared_args::node_id_parser;
-use crate::config;
 use clap::{Args, Subcommand};
 use directory::{KeyDirArgs, give_to_owner_of};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
+use rustchat_cli_core::config;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::machine::installed::{Machine, named_file};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::shared_args::node_id_parser;
 use rustchat_client_core::security::Pins;
 use rustchat_net::tls::{self, KeysError, NodeKeys, TlsIdentity, Validity};
 use serde_json::json;

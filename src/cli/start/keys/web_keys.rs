@@ -1,13 +1,15 @@
 //! `rustchat keys web`: the certificate for browsers, for clusters without a public one.
 
 use super::directory::{KeyDirArgs, give_to_owner_of};
-use crate::cli::console::json::print;
-use crate::cli::console::shell;
-use crate::cli::machine::installed::Machine;
-use crate::cli::machine::web_certificate::{advice_to_import, host, issue, left_out, listed};
-use crate::cli::outcome::Outcome;
-use crate::config;
 use clap::Args;
+use rustchat_cli_core::config;
+use rustchat_cli_core::console::json::print;
+use rustchat_cli_core::console::shell;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::machine::web_certificate::{
+    advice_to_import, host, issue, left_out, listed,
+};
+use rustchat_cli_core::outcome::Outcome;
 use rustchat_net::tls::WEB_FILE;
 use rustchat_net::tls::web_authority::{AUTHORITY_FILE, Host, KEY_FILE};
 use serde_json::json;

@@ -1,8 +1,8 @@
 //! Arguments of `rustchat selftest`.
 
-use crate::cli::shared_args::TrustArgs;
 use clap::{Args, Subcommand};
 use rustchat_chat::text::units::duration;
+use rustchat_cli_core::shared_args::TrustArgs;
 use std::path::PathBuf;
 use std::time::Duration;
 

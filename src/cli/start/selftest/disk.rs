@@ -2,11 +2,11 @@
 
 use super::args::TestOptions;
 use super::results::{CheckResult, MAX_DELAY, Subject};
-use crate::cli::machine::archive::failed;
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::Failure;
-use crate::config::founded::absolute;
 use rand::RngCore;
+use rustchat_cli_core::config::founded::absolute;
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_store::disk::Disk;
 use serde_json::json;
 use std::io::{self, Write};

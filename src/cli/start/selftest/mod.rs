@@ -7,13 +7,13 @@ mod disk;
 mod network;
 mod results;
 
-use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::output;
-use crate::cli::outcome::{End, Outcome};
-use crate::cli::runtime::wait_for;
 use args::SelftestCommand;
 use results::{CheckResult, Subject};
 use rustchat_chat::text::printable;
+use rustchat_cli_core::console::json::print_json_line;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::outcome::{End, Outcome};
+use rustchat_cli_core::runtime::wait_for;
 use serde_json::json;
 use std::io::Write;
 

@@ -2,11 +2,11 @@
 
 use super::args::TestOptions;
 use super::results::{CheckResult, MAX_DELAY, Subject, percentile};
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::Failure;
-use crate::cli::shared_args::TrustArgs;
-use crate::config::Node;
 use futures::future::join_all;
+use rustchat_cli_core::config::Node;
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::Failure;
+use rustchat_cli_core::shared_args::TrustArgs;
 use rustchat_net::path_mtu::{self, Direction, FullPackets};
 use rustchat_net::security::Security;
 use rustchat_net::survey::ask;

@@ -1,9 +1,9 @@
 //! Handles SIGHUP: compares the new configuration with the one in use, applies what can be applied,
 //! and logs what needs a restart.
 
-use crate::cli::machine::effective_config::{Effective, SettingRow};
-use crate::config::ConfigError;
 use crate::telemetry::Log;
+use rustchat_cli_core::config::ConfigError;
+use rustchat_cli_core::machine::effective_config::{Effective, SettingRow};
 use std::collections::BTreeMap;
 
 /// The settings that a running server can apply. All others need a restart.
@@ -87,7 +87,7 @@ fn changes(old: &Effective, new: &Effective) -> Vec<SettingChange> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::settings::Sources;
+    use rustchat_cli_core::config::settings::Sources;
     use std::path::Path;
 
     fn load(dir: &Path, own: &str, nodes: &str) -> Effective {

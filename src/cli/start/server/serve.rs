@@ -3,22 +3,22 @@
 use super::prerequisites::{Start, keys};
 use super::reload;
 use super::systemd::Manager;
-use crate::cli::console::signals::Signals;
-use crate::cli::machine::data::{self, Data};
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::installed::reachable;
-use crate::cli::machine::service;
-use crate::cli::machine::setting_args::SettingArgs;
-use crate::cli::machine::unready::Unready;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::start::setup;
-use crate::config::settings::LogFormat;
-use crate::config::{ConfigError, Node, StoreUrl};
 use crate::page;
 use crate::telemetry::{self, Log};
 use clap::Args;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
+use rustchat_cli_core::config::settings::LogFormat;
+use rustchat_cli_core::config::{ConfigError, Node, StoreUrl};
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::machine::data::{self, Data};
+use rustchat_cli_core::machine::effective_config::Effective;
+use rustchat_cli_core::machine::installed::reachable;
+use rustchat_cli_core::machine::service;
+use rustchat_cli_core::machine::setting_args::SettingArgs;
+use rustchat_cli_core::machine::unready::Unready;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::listener::{HostName, ListenAddress};
 use rustchat_net::security::Security;
 use rustchat_net::survey;
@@ -369,7 +369,7 @@ fn server_config(
         store: match &running.store.value {
             StoreUrl::Embedded => StoreSpec::Embedded,
             StoreUrl::Mongo(url) => {
-                StoreSpec::Mongo { url: url.clone(), driver: crate::stores::mongo()? }
+                StoreSpec::Mongo { url: url.clone(), driver: rustchat_cli_core::stores::mongo()? }
             }
         },
         rejoin: args.rejoin,
@@ -461,17 +461,4 @@ fn print_line(line: &str) {
     let mut out = std::io::stdout().lock();
     // Ignored: the server keeps running without a reader of its standard output.
     drop(writeln!(out, "{line}").and_then(|()| out.flush()));
-}
-
-impl From<ServeError> for Failure {
-    fn from(error: ServeError) -> Self {
-        let kind = match &error {
-            ServeError::Config(_) => Kind::Config,
-            ServeError::Data(_) => Kind::Data,
-            ServeError::Disk(_) => Kind::Io,
-            ServeError::Listen { .. } | ServeError::Unavailable(_) => Kind::Unavailable,
-            ServeError::Failed(_) => Kind::Bug,
-        };
-        Self::new(kind, error)
-    }
 }

@@ -3,14 +3,14 @@
 use super::invitations::parse_count;
 use super::values::{parse_on_off, parse_setting};
 use super::web::{Certificate, parse_name};
-use crate::cli::connection::ssh::SshLogin;
-use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
-use crate::cli::machine::setting_args::checked;
-use crate::cli::outcome::Failure;
-use crate::cli::shared_args::node_id_parser;
-use crate::config::DISCOVERY_PORT;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::DISCOVERY_PORT;
+use rustchat_cli_core::connection::ssh::SshLogin;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
+use rustchat_cli_core::machine::setting_args::checked;
+use rustchat_cli_core::outcome::Failure;
+use rustchat_cli_core::shared_args::node_id_parser;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, Args)]

@@ -1,6 +1,6 @@
 //! Names and modes of the files that `setup` writes and installs.
 
-use crate::cli::machine::archive::{Files, PRIVATE};
+use rustchat_cli_core::machine::archive::{Files, PRIVATE};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -5,13 +5,13 @@ use super::files::{
     ADDED_LATER, AUTHORITY, HTTPS_ROOTS, HostFiles, NODES, SETTINGS, is_added_later, placed,
 };
 use super::invitations;
-use crate::cli::console::output::{output, warn};
-use crate::cli::console::shell;
-use crate::cli::machine::archive::{self, Files, failed, write_new};
-use crate::cli::machine::installed::CONFIG_DIR;
-use crate::cli::machine::service_user;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::config;
+use rustchat_cli_core::config;
+use rustchat_cli_core::console::output::{output, warn};
+use rustchat_cli_core::console::shell;
+use rustchat_cli_core::machine::archive::{self, Files, failed, write_new};
+use rustchat_cli_core::machine::installed::CONFIG_DIR;
+use rustchat_cli_core::machine::service_user;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::tls::WEB_FILE;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write};

@@ -1,10 +1,10 @@
 //! The initial invitations of a new cluster. Their file is stored beside each server's key, with
 //! one line per invitation: the hash of its code, and when it expires.
 
-use crate::cli::outcome::Failure;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
 use rustchat_chat::rows::{Invitation, Registration};
+use rustchat_cli_core::outcome::Failure;
 use rustchat_wire::invitation;
 use std::path::Path;
 

@@ -18,13 +18,13 @@ mod server;
 mod values;
 mod web;
 
-use crate::cli::connection::tunnel;
-use crate::cli::outcome::Outcome;
-use crate::cli::runtime::{interruptible, until_done, wait_for};
 use args::{SetupArgs, SetupCommand};
 pub(super) use files::is_added_later;
 use plan::ClusterPlan;
 use remote::{deploy, join, upgrade};
+use rustchat_cli_core::connection::tunnel;
+use rustchat_cli_core::outcome::Outcome;
+use rustchat_cli_core::runtime::{interruptible, until_done, wait_for};
 
 pub(crate) fn run(args: &SetupArgs) -> Outcome {
     match &args.command {

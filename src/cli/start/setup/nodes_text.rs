@@ -2,9 +2,9 @@
 
 use super::files::NODES;
 use super::server::{self, NODES_END};
-use crate::cli::outcome::Failure;
-use crate::config::{self, ConfigError, Nodes};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::{self, ConfigError, Nodes};
+use rustchat_cli_core::outcome::Failure;
 
 /// Its errors name no line, since the text is in no file yet.
 pub(super) fn parse(text: &str) -> Result<Nodes, Failure> {

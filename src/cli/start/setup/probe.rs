@@ -1,8 +1,8 @@
 //! Finds out whether a name and a port lead to the host that is meant, before a server runs there.
 
 use super::protocol::Probe;
-use crate::cli::connection::http::DNS_TIMEOUT;
 use futures::future::{join_all, select_ok};
+use rustchat_cli_core::connection::http::DNS_TIMEOUT;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -4,10 +4,10 @@ use super::files::{ADDED_LATER, AUTHORITY, HTTPS_ROOTS, NODES, SETTINGS};
 use super::invitations;
 use super::values::{Values, is_loopback, quoted};
 use super::web::WebPlan;
-use crate::cli::machine::archive::{Files, failed};
-use crate::cli::outcome::Failure;
-use crate::config::{Nodes, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::{Nodes, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
+use rustchat_cli_core::machine::archive::{Files, failed};
+use rustchat_cli_core::outcome::Failure;
 use rustchat_net::tls::WEB_FILE;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -113,7 +113,7 @@ pub(super) fn settings(values: &Values) -> String {
 mod tests {
     use super::*;
     use crate::cli::start::setup::values::dotted;
-    use crate::config::settings::KEYS;
+    use rustchat_cli_core::config::settings::KEYS;
 
     #[test]
     fn the_example_has_a_line_for_every_setting() {

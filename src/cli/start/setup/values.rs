@@ -1,6 +1,6 @@
 //! Hosts and other texts in the configuration files.
 
-use crate::config::settings;
+use rustchat_cli_core::config::settings;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 

@@ -3,12 +3,12 @@
 
 use super::files::{HTTPS_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
-use crate::cli::machine::toml_file;
-use crate::cli::machine::web_certificate;
-use crate::cli::outcome::Failure;
-use crate::config::Nodes;
 use clap::ValueEnum;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::Nodes;
+use rustchat_cli_core::machine::toml_file;
+use rustchat_cli_core::machine::web_certificate;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_net::acme::Directory;
 use rustchat_net::tls::web_authority::{Host, Issued};
 use rustchat_server::web::Origin;

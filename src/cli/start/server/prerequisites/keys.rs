@@ -1,11 +1,11 @@
 //! Loads the keys of a server that starts, creates them for a single-server cluster, and renews
 //! them if this machine has the cluster's key.
 
-use crate::cli::console::shell;
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::unready::Unready;
-use crate::cli::outcome::{Failure, Kind};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::console::shell;
+use rustchat_cli_core::machine::effective_config::Effective;
+use rustchat_cli_core::machine::unready::Unready;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_net::tls::{self, KeysError, TlsIdentity, Validity};
 use std::fs;
 use std::io::ErrorKind;

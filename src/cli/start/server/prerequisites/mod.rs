@@ -4,10 +4,10 @@
 pub(crate) mod keys;
 
 use super::systemd::Manager;
-use crate::cli::console::output::warn;
-use crate::cli::console::signals::Signals;
-use crate::cli::machine::unready::Unready;
-use crate::cli::outcome::{Failure, Kind};
+use rustchat_cli_core::console::output::warn;
+use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::machine::unready::Unready;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::spawn_blocking;

@@ -1,14 +1,14 @@
 //! Files and the data directory on the agent's host.
 
-use crate::cli::machine::archive::failed;
-use crate::cli::machine::data;
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::installed::{Machine, STATE_DIR, sources};
-use crate::cli::machine::service::adopt_data;
-use crate::cli::machine::service_user;
-use crate::cli::machine::unready::Unready;
-use crate::cli::outcome::Failure;
 use crate::cli::start::setup::files::HostFiles;
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::machine::data;
+use rustchat_cli_core::machine::effective_config::Effective;
+use rustchat_cli_core::machine::installed::{Machine, STATE_DIR, sources};
+use rustchat_cli_core::machine::service::adopt_data;
+use rustchat_cli_core::machine::service_user;
+use rustchat_cli_core::machine::unready::Unready;
+use rustchat_cli_core::outcome::Failure;
 use std::os::unix::fs::{MetadataExt, chown, lchown};
 use std::path::Path;
 use std::{fs, io};

@@ -1,19 +1,19 @@
 //! Reads the configuration of the agent's server, for a server that is to be like it.
 
 use super::service::output_of;
-use crate::cli::machine::archive::{PRIVATE, failed};
-use crate::cli::machine::effective_config::Effective;
-use crate::cli::machine::installed::{CONFIG_DIR, sources};
-use crate::cli::machine::service_user;
-use crate::cli::machine::unit::Unit;
-use crate::cli::outcome::Failure;
 use crate::cli::start::setup::files::{
     BACKUP_SERVICE, BACKUP_TIMER, HostFile, HostFiles, NODES, SERVICE, SETTINGS, UNIT_CHANGES,
 };
 use crate::cli::start::setup::protocol::Installation;
 use crate::cli::start::setup::values::dotted;
-use crate::config::StoreUrl;
-use crate::config::settings::DEFAULT_FILE;
+use rustchat_cli_core::config::StoreUrl;
+use rustchat_cli_core::config::settings::DEFAULT_FILE;
+use rustchat_cli_core::machine::archive::{PRIVATE, failed};
+use rustchat_cli_core::machine::effective_config::Effective;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, sources};
+use rustchat_cli_core::machine::service_user;
+use rustchat_cli_core::machine::unit::Unit;
+use rustchat_cli_core::outcome::Failure;
 use rustchat_net::tls::WEB_FILE;
 use std::fs;
 use std::os::unix::fs::MetadataExt;

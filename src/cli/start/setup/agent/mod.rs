@@ -8,11 +8,11 @@ mod survey;
 
 use super::protocol::{Request, VERSION};
 use super::{install, probe};
-use crate::cli::connection::ssh::ANSWER;
-use crate::cli::console::output::output;
-use crate::cli::machine::installed::CONFIG_DIR;
-use crate::cli::machine::service_user;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::connection::ssh::ANSWER;
+use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::machine::installed::CONFIG_DIR;
+use rustchat_cli_core::machine::service_user;
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_os::clock::now_ms;
 use serde::Serialize;
 use serde_json::{Value, json};

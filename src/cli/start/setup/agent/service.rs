@@ -1,13 +1,13 @@
 //! The program and the systemd units on the agent's host.
 
-use crate::cli::machine::archive::failed;
-use crate::cli::machine::installed::{CONFIG_DIR, Machine, PROGRAM};
-use crate::cli::outcome::{Failure, Kind};
 use crate::cli::start::setup::files::{BACKUP_SERVICE, BACKUP_TIMER, PUBLIC, SERVICE};
 use crate::cli::start::setup::protocol::HostState;
-use crate::config::founded;
-use crate::config::settings::DEFAULT_FILE;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::founded;
+use rustchat_cli_core::config::settings::DEFAULT_FILE;
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, Machine, PROGRAM};
+use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_net::tls;
 use std::ffi::OsStr;
 use std::fs;

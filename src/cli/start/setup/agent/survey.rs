@@ -1,10 +1,10 @@
 //! Asks the servers for their status from the agent's host, since the administrator's machine may
 //! reach nothing but SSH.
 
-use crate::cli::machine::installed::Machine;
-use crate::cli::outcome::Failure;
-use crate::cli::shared_args::TrustArgs;
 use crate::cli::start::setup::protocol::{ClusterView, Gateways, Member, ServerView};
+use rustchat_cli_core::machine::installed::Machine;
+use rustchat_cli_core::outcome::Failure;
+use rustchat_cli_core::shared_args::TrustArgs;
 use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::judge::judge;
 use rustchat_report::shards::is_settled;

@@ -1,7 +1,7 @@
 //! The private key to which the nightly backups are encrypted. It stays in the cluster's directory.
 
-use crate::cli::machine::archive::{PRIVATE, failed, write_new};
-use crate::cli::outcome::Failure;
+use rustchat_cli_core::machine::archive::{PRIVATE, failed, write_new};
+use rustchat_cli_core::outcome::Failure;
 use std::path::Path;
 
 const FILE: &str = "backup.key";

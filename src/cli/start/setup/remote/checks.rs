@@ -2,14 +2,14 @@
 
 use super::host::Host;
 use super::proposal::Proposal;
-use crate::cli::codes::new_code;
-use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
-use crate::cli::outcome::Failure;
 use crate::cli::start::setup::probe;
 use crate::cli::start::setup::protocol::{ClusterView, HostState, Member, Probe, Request, VERSION};
 use crate::cli::start::setup::values::Values;
-use crate::config::Node;
 use futures::future::try_join_all;
+use rustchat_cli_core::codes::new_code;
+use rustchat_cli_core::config::Node;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
+use rustchat_cli_core::outcome::Failure;
 use rustchat_os::clock::now_ms;
 use rustchat_report::judge::SKEW_MS;
 use std::collections::BTreeSet;

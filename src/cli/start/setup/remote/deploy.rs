@@ -5,11 +5,6 @@ use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, START_TIME};
 use super::{backup_key, checks};
-use crate::cli::console::output::print_text;
-use crate::cli::console::shell;
-use crate::cli::machine::archive::failed;
-use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::start::setup::args::SetupArgs;
 use crate::cli::start::setup::files::{
     BACKUP_SERVICE, HostFile, HostFiles, NODES, SERVICE, TLS_CERT, TLS_KEY, UNIT_CHANGES, placed,
@@ -18,8 +13,13 @@ use crate::cli::start::setup::plan::ClusterPlan;
 use crate::cli::start::setup::protocol::{ClusterView, Request, VERSION};
 use crate::cli::start::setup::web::{Certificate, WebPlan};
 use crate::cli::start::setup::{create, server};
-use crate::config::{self, Nodes};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::{self, Nodes};
+use rustchat_cli_core::console::output::print_text;
+use rustchat_cli_core::console::shell;
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::tls::{self, web_authority};
 use std::path::Path;
 use std::time::SystemTime;

@@ -1,12 +1,12 @@
 //! A server's host, with the agent that runs on it.
 
 use super::program::Program;
-use crate::cli::connection::ssh::{Ssh, SshLogin};
-use crate::cli::console::output::print_lines;
-use crate::cli::outcome::{Failure, Kind};
 use crate::cli::start::setup::files::{BACKUP_TIMER, HostFiles, SERVICE};
 use crate::cli::start::setup::protocol::{ClusterView, HostState, Request, VERSION};
-use crate::config::Node;
+use rustchat_cli_core::config::Node;
+use rustchat_cli_core::connection::ssh::{Ssh, SshLogin};
+use rustchat_cli_core::console::output::print_lines;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use serde::de::DeserializeOwned;
 use std::io;
 use std::path::PathBuf;

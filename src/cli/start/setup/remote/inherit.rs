@@ -1,10 +1,10 @@
 //! Derives the configuration of a new server from those of the others. Does no I/O.
 
-use crate::cli::machine::installed::CONFIG_DIR;
 use crate::cli::start::setup::files::{HostFile, HostFiles, NODES, SETTINGS};
 use crate::cli::start::setup::protocol::Installation;
 use crate::cli::start::setup::values::{Values, quoted};
-use crate::config::{Node, StoreUrl};
+use rustchat_cli_core::config::{Node, StoreUrl};
+use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_server::web::Origin;
 use rustchat_wire::message::host_port;
 use std::collections::BTreeSet;
@@ -172,7 +172,7 @@ mod tests {
     }
 
     fn third(others: &[Installation], overrides: &Overrides) -> Inherited {
-        let usual = crate::config::single().nodes.remove(0);
+        let usual = rustchat_cli_core::config::single().nodes.remove(0);
         inherit(others, &Node { node_id: NodeId(3), host: "10.0.0.3".into(), ..usual }, overrides)
     }
 

@@ -7,10 +7,6 @@ use super::inherit::{Inherited, Overrides, inherit};
 use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, Deadline};
-use crate::cli::console::output::{print_text, warn};
-use crate::cli::console::prompt::password_from;
-use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::start::setup::args::{AddServerArgs, JoinArgs, ReplaceArgs};
 use crate::cli::start::setup::directory::ClusterDirectory;
 use crate::cli::start::setup::files::{HostFiles, NODES, SERVICE, SETTINGS, placed};
@@ -18,9 +14,13 @@ use crate::cli::start::setup::protocol::{
     ClusterView, Gateways, Installation, Request, ServerView, VERSION,
 };
 use crate::cli::start::setup::{nodes_text, server};
-use crate::config::secrets::hidden_in;
-use crate::config::{Node, StoreUrl};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::secrets::hidden_in;
+use rustchat_cli_core::config::{Node, StoreUrl};
+use rustchat_cli_core::console::output::{print_text, warn};
+use rustchat_cli_core::console::prompt::password_from;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::tls;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! The files from which hosts get the program.
 
-use crate::cli::machine::archive::failed;
-use crate::cli::outcome::Failure;
 use ring::digest::{SHA256, digest};
+use rustchat_cli_core::machine::archive::failed;
+use rustchat_cli_core::outcome::Failure;
 use std::path::{Path, PathBuf};
 
 /// A processor of the releases.

@@ -1,9 +1,9 @@
 //! The results of a command's checks and its steps, which the administrator confirms.
 
-use crate::cli::console::output::{print_lines, warn};
-use crate::cli::console::prompt::{can_ask, confirm};
-use crate::cli::outcome::{Failure, Kind};
 use crate::cli::start::setup::args::RemoteArgs;
+use rustchat_cli_core::console::output::{print_lines, warn};
+use rustchat_cli_core::console::prompt::{can_ask, confirm};
+use rustchat_cli_core::outcome::{Failure, Kind};
 
 #[derive(Default)]
 pub(super) struct Proposal {

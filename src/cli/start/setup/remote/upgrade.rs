@@ -5,13 +5,13 @@ use super::host::Host;
 use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, START_TIME};
-use crate::cli::console::output::print_text;
-use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::start::setup::args::UpgradeArgs;
 use crate::cli::start::setup::directory::ClusterDirectory;
 use crate::cli::start::setup::files::SERVICE;
 use crate::cli::start::setup::protocol::{ClusterView, HostState, Request, ServerView, VERSION};
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::console::output::print_text;
+use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use std::slice;
 
 pub(in crate::cli::start::setup) async fn run(args: &UpgradeArgs) -> Outcome {

@@ -1,12 +1,12 @@
 //! Waits for servers that have been started.
 
 use super::host::Host;
-use crate::cli::console::output::print_lines;
-use crate::cli::outcome::{Failure, Kind};
 use crate::cli::start::setup::files::SERVICE;
 use crate::cli::start::setup::protocol::{ClusterView, Gateways, Request};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::show_duration;
+use rustchat_cli_core::console::output::print_lines;
+use rustchat_cli_core::outcome::{Failure, Kind};
 use std::time::Duration;
 use tokio::time::Instant;
 

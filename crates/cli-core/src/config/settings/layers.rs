@@ -1,0 +1,269 @@
+//! Collects the settings as text from the file, the environment and flags. Each source overrides
+//! the one before.
+
+use super::sources::{FILE_VARIABLE, Sources};
+use crate::config::chat_settings;
+use crate::config::error::{ConfigError, Given, Origin};
+use crate::config::toml_table::{Source, Table, nearest};
+use crate::config::values::{Kind, flag, names, switch, values, variable};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use toml::de::DeValue;
+
+/// All keys and their types. A dot separates the table from its key.
+const TABLE: [(&str, Kind); 42] = [
+    ("node", Kind::Number),
+    ("nodes", Kind::Text),
+    ("data", Kind::Text),
+    ("store", Kind::Text),
+    ("store_file", Kind::Text),
+    ("keys", Kind::Text),
+    ("insecure_plain", Kind::Switch),
+    ("admin", Kind::Text),
+    ("irc", Kind::Text),
+    ("irc_name", Kind::Text),
+    ("hooks", Kind::Text),
+    ("web", Kind::Text),
+    ("web_urls", Kind::List),
+    ("web_proxies", Kind::List),
+    ("tls_cert", Kind::Text),
+    ("tls_key", Kind::Text),
+    ("acme", Kind::Text),
+    ("acme_email", Kind::Text),
+    ("https_roots", Kind::Text),
+    ("https_proxy", Kind::Text),
+    ("no_proxy", Kind::List),
+    ("push", Kind::Switch),
+    ("push_hosts", Kind::List),
+    ("push_unlimited", Kind::List),
+    ("push_contact", Kind::Text),
+    ("push_delay", Kind::Amount),
+    ("urgent_interval", Kind::Amount),
+    ("audit_days", Kind::Amount),
+    ("links", Kind::List),
+    ("trust_new_links", Kind::Switch),
+    ("preferred_leader", Kind::Switch),
+    ("shutdown_grace", Kind::Amount),
+    ("snapshot_log_bytes", Kind::Amount),
+    ("capacity", Kind::Number),
+    ("copies", Kind::Number),
+    ("repair_after", Kind::Amount),
+    ("move_rate", Kind::Amount),
+    ("file_rate", Kind::Amount),
+    ("log.level", Kind::Text),
+    ("log.format", Kind::Text),
+    ("log.dir", Kind::Text),
+    ("log.keep", Kind::Amount),
+];
+pub const KEYS: [&str; TABLE.len()] = {
+    let mut keys = [""; TABLE.len()];
+    let mut at = 0;
+    while at < keys.len() {
+        keys[at] = TABLE[at].0;
+        at += 1;
+    }
+    keys
+};
+/// Another variable for `log.level`, which all commands read.
+const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
+/// Variables that other commands read, and that must not cause a warning.
+const OTHER_VARIABLES: [&str; 10] = [
+    FILE_VARIABLE,
+    "RUSTCHAT_BACKUP_COMPRESS",
+    "RUSTCHAT_BACKUP_RECIPIENTS",
+    "RUSTCHAT_CHAT_CONFIG",
+    "RUSTCHAT_DISCOVERY",
+    "RUSTCHAT_STATE",
+    "RUSTCHAT_OPERATOR",
+    "RUSTCHAT_OPERATOR_PASSWORD_FILE",
+    "RUSTCHAT_OPERATOR_SERVER",
+    "RUSTCHAT_OPERATOR_FINGERPRINT",
+];
+/// Prefix of the variables for tests, which servers started by a test inherit.
+const TEST_VARIABLES: &str = "RUSTCHAT_TEST_";
+
+struct Raw {
+    text: String,
+    origin: Origin,
+    /// Precedence: 1 for the file, 2 for the environment, 3 for flags.
+    rank: u8,
+}
+
+/// The values in effect, and the errors found so far.
+#[derive(Default)]
+pub(super) struct Layers {
+    raw: BTreeMap<&'static str, Raw>,
+    /// Directory of the configuration file. Relative paths in the file start here.
+    base: PathBuf,
+    /// Errors in the order in which they were found.
+    pub errors: Vec<ConfigError>,
+}
+
+impl Layers {
+    /// Reads all sources. Errors are collected in `errors`.
+    pub(super) fn gather(sources: &Sources) -> Self {
+        let mut layers = Self::default();
+        if let Some(file) = sources.file() {
+            layers.base = file.parent().map(Path::to_path_buf).unwrap_or_default();
+            layers.file(&file);
+        }
+        for key in KEYS {
+            let mut names = vec![variable(key)];
+            if key == "log.level" {
+                names.push(LOG_VARIABLE.to_owned());
+            }
+            let found = names.into_iter().find_map(|name| {
+                let text = sources.variable(&name)?.to_owned();
+                Some((name, text))
+            });
+            if let Some((name, text)) = found {
+                layers.set(key, text, Origin::Variable(name), 2);
+            }
+        }
+        for (key, text) in &sources.flags {
+            layers.set(key, text.clone(), Origin::Flag(flag(key)), 3);
+        }
+        layers
+    }
+
+    fn set(&mut self, key: &'static str, text: String, origin: Origin, rank: u8) {
+        self.raw.insert(key, Raw { text, origin, rank });
+    }
+
+    fn file(&mut self, file: &Path) {
+        let name = file.display().to_string();
+        let bytes = match std::fs::read(file) {
+            Ok(bytes) => bytes,
+            Err(why) => {
+                let text = why.to_string();
+                return self.errors.push(ConfigError::File { file: name, text });
+            }
+        };
+        match crate::config::nodes::decode(&name, &bytes) {
+            Ok(text) => self.text(&name, &text),
+            Err(why) => self.errors.push(why),
+        }
+    }
+
+    fn text(&mut self, file: &str, text: &str) {
+        let source = Source { file, text };
+        let mut root = match source.parse() {
+            Ok(root) => root,
+            Err(why) => return self.errors.push(why),
+        };
+        // The files that earlier releases have generated end with this table.
+        self.errors.extend(source.lift(root.get_mut(), "log", &names(&TABLE, "")));
+        let root = Table { source, title: "the configuration", entries: root.get_ref(), at: 0 };
+        self.table(&root, "");
+        match root.get("log") {
+            None => {}
+            Some((DeValue::Table(entries), span)) => {
+                self.table(&Table { source, title: "[log]", entries, at: span.start }, "log.");
+            }
+            Some((_, span)) => self.errors.push(source.error(
+                span.start,
+                "\"log\" is a table; write [log], with its keys in lines below",
+            )),
+        }
+    }
+
+    /// Reads the keys of a table. `prefix` is its name with a dot, or empty for the top level.
+    fn table(&mut self, table: &Table<'_>, prefix: &str) {
+        let mut allowed = names(&TABLE, prefix);
+        if prefix.is_empty() {
+            allowed.push("log");
+        }
+        self.errors.extend(table.unknown(&allowed, &["log"]));
+        for (key, given) in values(table, prefix, &TABLE, &mut self.errors) {
+            self.set(key, given.value, given.origin, 1);
+        }
+    }
+
+    /// Precedence of the source that sets the key; see `Raw::rank`.
+    pub(super) fn rank(&self, key: &str) -> Option<u8> {
+        self.raw.get(key).map(|raw| raw.rank)
+    }
+
+    /// Records an error about a key, with the origin of its value.
+    pub(super) fn complain(&mut self, key: &str, text: &str) {
+        let origin = self.raw.get(key).map_or(&Origin::Default, |raw| &raw.origin);
+        let complaint = origin.error(text);
+        self.errors.push(complaint);
+    }
+
+    /// The value of a key, parsed by `parse`; `None` if it is unset or invalid. Records errors.
+    pub(super) fn take<T>(
+        &mut self,
+        key: &str,
+        parse: impl FnOnce(&str) -> Result<T, String>,
+    ) -> Option<Given<T>> {
+        let raw = self.raw.get(key)?;
+        let read = match raw.text.contains(char::REPLACEMENT_CHARACTER) {
+            true => Err("it is not UTF-8".to_owned()),
+            false => parse(&raw.text),
+        };
+        match read {
+            Ok(value) => Some(Given { value, origin: raw.origin.clone() }),
+            Err(why) => {
+                let complaint = raw.origin.error(format!("{key}: {why}"));
+                self.errors.push(complaint);
+                None
+            }
+        }
+    }
+
+    /// The path that `key` is set to. A relative path in the file starts at the file's directory.
+    pub(super) fn path(&mut self, key: &str) -> Option<Given<PathBuf>> {
+        let base = match self.raw.get(key)?.origin {
+            Origin::Line { .. } => self.base.clone(),
+            _ => PathBuf::new(),
+        };
+        self.take(key, |text| match text {
+            "" => Err("a path is missing".to_owned()),
+            url if url.contains("://") && url.contains(['@', '?']) => {
+                Err("this must be a path; set a database's URL as \"store\"".to_owned())
+            }
+            path => Ok(base.join(path)),
+        })
+    }
+
+    /// Warnings about unknown variables with our prefix. They are not errors, because container
+    /// platforms set `RUSTCHAT_PORT` and similar variables for a service of this name.
+    pub(super) fn misspelled_variables(&self, sources: &Sources) -> Vec<String> {
+        let mut allowed: Vec<String> = KEYS.iter().map(|key| variable(key)).collect();
+        allowed.extend(OTHER_VARIABLES.map(str::to_owned));
+        allowed.extend(chat_settings::KEYS.map(|(key, _)| variable(key)));
+        allowed.push(LOG_VARIABLE.to_owned());
+        let all: Vec<&str> = allowed.iter().map(String::as_str).collect();
+        let ours = sources.environment.iter().map(|(name, _)| name.as_str());
+        let ours = ours.filter(|name| {
+            name.starts_with("RUSTCHAT_")
+                && !name.starts_with(TEST_VARIABLES)
+                && !all.contains(name)
+        });
+        let words = ours.map(|name| match near(name, &all) {
+            Some(nearest) => format!("unknown variable {name}; did you mean {nearest}?"),
+            None => format!("unknown variable {name}"),
+        });
+        words.collect()
+    }
+}
+
+fn near<'k>(name: &str, allowed: &[&'k str]) -> Option<&'k str> {
+    // `nearest` compares in lower case.
+    let lower: Vec<String> = allowed.iter().map(|name| name.to_lowercase()).collect();
+    let all: Vec<&str> = lower.iter().map(String::as_str).collect();
+    let found = nearest(name, &all)?;
+    allowed.iter().find(|name| name.to_lowercase() == found).copied()
+}
+
+/// The text of a flag as a value for the file.
+pub fn typed(key: &str, text: &str) -> Result<toml::Value, String> {
+    match TABLE.iter().find(|(name, _)| *name == key).map(|(_, kind)| kind) {
+        None => Err(format!("unknown key {key:?}; `rustchat config show` lists them")),
+        Some(Kind::Number) => text.parse::<u32>().map(Into::into).map_err(|why| why.to_string()),
+        Some(Kind::Switch) => switch(text).map(Into::into),
+        Some(Kind::Text | Kind::Amount) => Ok(text.into()),
+        Some(Kind::List) => Ok(text.split_terminator(',').collect::<Vec<_>>().into()),
+    }
+}

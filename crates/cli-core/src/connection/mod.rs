@@ -1,0 +1,12 @@
+//! Finds the servers for an administrator's command, and talks to their admin API.
+
+pub mod api;
+pub mod error;
+pub mod failover;
+pub mod http;
+mod login;
+pub mod selection;
+mod session;
+pub mod ssh;
+pub mod targets;
+pub mod tunnel;

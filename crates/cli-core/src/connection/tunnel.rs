@@ -1,0 +1,79 @@
+//! Both ends of a connection to the admin port of another host, over SSH.
+
+use super::session::Session;
+use super::ssh::{ANSWER, SshLogin};
+use crate::console::progress;
+use crate::machine::installed::{Machine, PROGRAM};
+use crate::outcome::{End, Failure, Kind, Outcome};
+use rustchat_net::admin::Connection;
+use rustchat_net::tls;
+use tokio::io::{self, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::sync::Mutex;
+
+/// A login takes many round trips, and may need a touch of the user's key.
+static LAST: Mutex<Option<Session>> = Mutex::const_new(None);
+
+#[derive(Clone)]
+pub struct Tunnel {
+    pub host: String,
+    login: SshLogin,
+    /// The host may have been given to another cluster since.
+    cluster_key: String,
+}
+
+/// Empty if this machine has no keys.
+fn cluster_key(machine: &Machine) -> String {
+    let key = machine.keys().and_then(|keys| tls::authority_of(&keys).ok());
+    key.map(|key| key.to_string()).unwrap_or_default()
+}
+
+impl Tunnel {
+    /// One for each server, starting with the one that answered most recently.
+    pub(super) async fn to_all(machine: &Machine, login: &SshLogin) -> Result<Vec<Self>, Failure> {
+        let mut nodes = machine.nodes()?.nodes;
+        if let Some(last) = &*LAST.lock().await {
+            nodes.sort_by_key(|node| node.host != last.address);
+        }
+        let key = cluster_key(machine);
+        let to = |host| Self { host, login: login.clone(), cluster_key: key.clone() };
+        Ok(nodes.into_iter().map(|node| to(node.host)).collect())
+    }
+
+    pub(super) async fn session(&self) -> Result<Session, Failure> {
+        if let Some(session) = Session::reuse(&mut *LAST.lock().await, &self.host).await {
+            return Ok(session);
+        }
+        // `ssh` and `sudo` may prompt for a password.
+        let _hidden = progress::hide();
+        let (ssh, key) = self.login.run(&self.host, &format!("exec {PROGRAM} setup relay")).await?;
+        if !self.cluster_key.is_empty() && key != self.cluster_key {
+            return Err(Failure::text(Kind::Auth, "its server belongs to another cluster"));
+        }
+        Ok(Session::new(Connection::over(io::join(ssh.output, ssh.input)).await?, &self.host))
+    }
+
+    /// Keeps a session for the next request.
+    pub(super) async fn keep(session: Session) {
+        session.keep_in(&mut *LAST.lock().await);
+    }
+}
+
+/// Connects standard input and output to the admin port of this machine's server.
+pub async fn relay() -> Outcome {
+    let machine = Machine::find(None)?;
+    let address = machine.admin_addresses()?.into_iter().next().unwrap_or_default();
+    let mut stream = TcpStream::connect(&address).await.map_err(|why| {
+        Failure::text(Kind::NoAnswer, format!("its server does not answer at {address}: {why}"))
+    })?;
+    let (mut from_server, mut to_server) = stream.split();
+    let mut input = io::stdin();
+    let mut output = io::stdout();
+    output.write_all(format!("{ANSWER}{}\n", cluster_key(&machine)).as_bytes()).await?;
+    output.flush().await?;
+    // An error is left to the other end, which would read its text as a part of the answer.
+    tokio::select! {
+        _ = io::copy(&mut input, &mut to_server) => Ok(End::Done),
+        _ = io::copy(&mut from_server, &mut output) => Ok(End::Done),
+    }
+}

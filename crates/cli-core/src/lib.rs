@@ -1,0 +1,14 @@
+//! What the commands of the `rustchat` binary share: settings, exit codes, console output, the
+//! server on this machine, and connections to the admin API.
+//!
+//! Start at [`outcome`] for the result of a command, or at [`config`] for the settings.
+
+pub mod codes;
+pub mod config;
+pub mod connection;
+pub mod console;
+pub mod machine;
+pub mod outcome;
+pub mod runtime;
+pub mod shared_args;
+pub mod stores;
