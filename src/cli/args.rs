@@ -31,12 +31,12 @@ pub use super::start::demo::DemoArgs;
 use super::start::keys::KeysCommand;
 use super::start::selftest::args::SelftestCommand;
 pub use super::start::server::serve::ServeArgs;
-use super::start::setup::args::SetupArgs;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
 use rustchat_cli_core::machine::setting_args::AFTER_HELP;
 use rustchat_cli_core::shared_args::CallArgs;
 pub use rustchat_cli_core::shared_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
+use rustchat_setup::args::SetupArgs;
 use std::path::PathBuf;
 
 /// A chat that stays up when machines die.

@@ -28,7 +28,7 @@ use repair::{health, recover, store, support_bundle, verify};
 use rustchat_cli_core::console::output;
 use rustchat_cli_core::runtime::{interruptible, serve_until_done, until_done, wait_for};
 use start::server::serve;
-use start::{config, demo, keys, selftest, setup};
+use start::{config, demo, keys, selftest};
 use std::io::Write;
 
 /// Runs a command and flushes its output. `main` turns the result into an exit code.
@@ -41,7 +41,7 @@ pub fn run(command: Command) -> Outcome {
 fn execute(command: Command) -> Outcome {
     match command {
         Command::Demo(args) => wait_for(demo::run(&args)),
-        Command::Setup(args) => setup::run(&args),
+        Command::Setup(args) => rustchat_setup::run(&args),
         Command::Serve(args) => serve_until_done(serve::run(&args)),
         Command::Config(command) => config::run(&command),
         Command::Selftest(command) => selftest::run(&command),

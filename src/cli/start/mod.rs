@@ -5,4 +5,3 @@ pub(super) mod demo;
 pub(super) mod keys;
 pub(super) mod selftest;
 pub(super) mod server;
-pub(super) mod setup;

@@ -3,7 +3,6 @@
 use super::prerequisites::{Start, keys};
 use super::reload;
 use super::systemd::Manager;
-use crate::cli::start::setup;
 use crate::page;
 use crate::telemetry::{self, Log};
 use clap::Args;
@@ -120,8 +119,9 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
         web.acme = None;
     }
     open_files();
-    let is_added =
-        !args.new && setup::is_added_later(&running.keys.value) && !data::has_record(&running);
+    let is_added = !args.new
+        && rustchat_setup::is_added_later(&running.keys.value)
+        && !data::has_record(&running);
     let args = &ServeArgs { rejoin: args.rejoin || is_added, ..args.clone() };
     let Some((data, keys)) = prepare(&mut start, args, &running).await? else {
         return Ok(End::Done);
@@ -133,7 +133,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
             Security::PLAIN
         }
     };
-    let first_commands = setup::invitations::commands(&running.keys.value)?;
+    let first_commands = rustchat_setup::invitations::commands(&running.keys.value)?;
     let shards = watch::Sender::new(running.shards());
     let reload_failed = watch::Sender::new(false);
     let config =

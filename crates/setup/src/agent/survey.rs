@@ -1,7 +1,7 @@
 //! Asks the servers for their status from the agent's host, since the administrator's machine may
 //! reach nothing but SSH.
 
-use crate::cli::start::setup::protocol::{ClusterView, Gateways, Member, ServerView};
+use crate::protocol::{ClusterView, Gateways, Member, ServerView};
 use rustchat_cli_core::machine::installed::Machine;
 use rustchat_cli_core::outcome::Failure;
 use rustchat_cli_core::shared_args::TrustArgs;

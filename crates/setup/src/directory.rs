@@ -17,7 +17,7 @@ use std::time::SystemTime;
 
 const CLUSTER_KEY: &str = "keys/cluster.key";
 
-pub(super) struct ClusterDirectory {
+pub(crate) struct ClusterDirectory {
     pub path: PathBuf,
     /// The text of `nodes.conf`, with the changes that are not saved yet.
     pub text: String,
@@ -26,7 +26,7 @@ pub(super) struct ClusterDirectory {
 }
 
 impl ClusterDirectory {
-    pub(super) fn find(given: Option<&Path>) -> Result<Self, Failure> {
+    pub(crate) fn find(given: Option<&Path>) -> Result<Self, Failure> {
         let path = locate(given)?;
         let file = path.join(NODES);
         let nodes = config::read(&file)?;
@@ -35,23 +35,23 @@ impl ClusterDirectory {
         Ok(Self { web: WebPlan::read(&path)?, path, text, nodes })
     }
 
-    pub(super) fn cluster_key(&self) -> Result<String, Failure> {
+    pub(crate) fn cluster_key(&self) -> Result<String, Failure> {
         Ok(tls::authority_of(&self.path.join("keys"))?.to_string())
     }
 
-    pub(super) fn node(&self, node_id: NodeId) -> Result<&Node, Failure> {
+    pub(crate) fn node(&self, node_id: NodeId) -> Result<&Node, Failure> {
         self.nodes.nodes.iter().find(|node| node.node_id == node_id).ok_or_else(|| {
             let file = shell::path(&self.path.join(NODES));
             Failure::usage(format!("{file} has no server {node_id}: choose one that it lists"))
         })
     }
 
-    pub(super) fn archive(&self, node_id: NodeId) -> PathBuf {
+    pub(crate) fn archive(&self, node_id: NodeId) -> PathBuf {
         self.path.join(server::archive_name(&self.nodes.cluster, node_id))
     }
 
     /// The first ID above all that are listed or that an archive had.
-    pub(super) fn next_id(&self) -> NodeId {
+    pub(crate) fn next_id(&self) -> NodeId {
         let mut next = self.nodes.nodes.iter().map(|node| node.node_id.0).max().unwrap_or(0) + 1;
         while self.archive(NodeId(next)).exists() {
             next += 1;
@@ -59,14 +59,14 @@ impl ClusterDirectory {
         NodeId(next)
     }
 
-    pub(super) fn set_text(&mut self, text: String) -> Result<(), Failure> {
+    pub(crate) fn set_text(&mut self, text: String) -> Result<(), Failure> {
         self.nodes = nodes_text::parse(&text)?;
         self.text = text;
         Ok(())
     }
 
     /// Makes the keys that this server lacks, and writes `nodes.conf`.
-    pub(super) fn save_with_keys(&self, node_id: NodeId) -> Result<(), Failure> {
+    pub(crate) fn save_with_keys(&self, node_id: NodeId) -> Result<(), Failure> {
         // This may fail for want of a key, and must then leave the list of servers as it was.
         let issued = self.web.issue(&self.path, &self.nodes)?;
         if let Some(warning) = issued.as_ref().and_then(web_certificate::left_out) {

@@ -1,7 +1,7 @@
 //! The program and the systemd units on the agent's host.
 
-use crate::cli::start::setup::files::{BACKUP_SERVICE, BACKUP_TIMER, PUBLIC, SERVICE};
-use crate::cli::start::setup::protocol::HostState;
+use crate::files::{BACKUP_SERVICE, BACKUP_TIMER, PUBLIC, SERVICE};
+use crate::protocol::HostState;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::founded;
 use rustchat_cli_core::config::settings::DEFAULT_FILE;
@@ -19,12 +19,12 @@ use tokio::process::Command;
 /// The package has its units here, too, so that it can take this installation over.
 const UNIT_DIR: &str = "/usr/lib/systemd/system";
 const UNITS: [(&str, &str); 3] = [
-    (SERVICE, include_str!("../../../../../assets/rustchat.service")),
-    (BACKUP_SERVICE, include_str!("../../../../../assets/rustchat-backup.service")),
-    (BACKUP_TIMER, include_str!("../../../../../assets/rustchat-backup.timer")),
+    (SERVICE, include_str!("../../../../assets/rustchat.service")),
+    (BACKUP_SERVICE, include_str!("../../../../assets/rustchat-backup.service")),
+    (BACKUP_TIMER, include_str!("../../../../assets/rustchat-backup.timer")),
 ];
 /// Creates the user and the directories. It needs nothing of Debian.
-const CONFIGURE: &str = include_str!("../../../../../assets/packaging/debian/postinst");
+const CONFIGURE: &str = include_str!("../../../../assets/packaging/debian/postinst");
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fails with the program's errors. Its input stays open for as long as the agent waits for it.

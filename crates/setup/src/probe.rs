@@ -13,7 +13,7 @@ use tokio::time::timeout;
 /// Allows for two lost packets.
 const TIME_LIMIT: Duration = Duration::from_secs(6);
 
-pub(super) async fn listen(host: &str, port: u16) -> Result<TcpListener, String> {
+pub(crate) async fn listen(host: &str, port: u16) -> Result<TcpListener, String> {
     TcpListener::bind((host, port)).await.map_err(|why| match why.kind() {
         ErrorKind::AddrInUse => {
             format!("port {port} is in use: `ss -ltnp` there names the program")
@@ -25,7 +25,7 @@ pub(super) async fn listen(host: &str, port: u16) -> Result<TcpListener, String>
     })
 }
 
-pub(super) async fn greet_all(listener: TcpListener, greeting: String) {
+pub(crate) async fn greet_all(listener: TcpListener, greeting: String) {
     while let Ok((mut stream, _)) = listener.accept().await {
         // The other end reports a failure.
         drop(stream.write_all(greeting.as_bytes()).await);
@@ -33,7 +33,7 @@ pub(super) async fn greet_all(listener: TcpListener, greeting: String) {
 }
 
 /// Fails unless the name has an address.
-pub(super) async fn look_up(host: &str, port: u16) -> Result<Vec<SocketAddr>, String> {
+pub(crate) async fn look_up(host: &str, port: u16) -> Result<Vec<SocketAddr>, String> {
     let found = timeout(DNS_TIMEOUT, lookup_host((host, port))).await;
     let addresses: Vec<_> = found.into_iter().flatten().flatten().collect();
     if addresses.is_empty() {
@@ -43,7 +43,7 @@ pub(super) async fn look_up(host: &str, port: u16) -> Result<Vec<SocketAddr>, St
 }
 
 /// The cause of each failure, with advice.
-pub(super) async fn failures(probes: &[Probe]) -> Vec<String> {
+pub(crate) async fn failures(probes: &[Probe]) -> Vec<String> {
     let results = join_all(probes.iter().map(try_all_addresses)).await;
     let mut failures: Vec<_> = results.into_iter().filter_map(Result::err).collect();
     failures.dedup();

@@ -3,12 +3,12 @@
 
 mod add;
 mod agent;
-pub(crate) mod args;
+pub mod args;
 mod create;
 mod directory;
 mod files;
 mod install;
-pub(super) mod invitations;
+pub mod invitations;
 mod nodes_text;
 mod plan;
 mod probe;
@@ -19,14 +19,14 @@ mod values;
 mod web;
 
 use args::{SetupArgs, SetupCommand};
-pub(super) use files::is_added_later;
+pub use files::is_added_later;
 use plan::ClusterPlan;
 use remote::{deploy, join, upgrade};
 use rustchat_cli_core::connection::tunnel;
 use rustchat_cli_core::outcome::Outcome;
 use rustchat_cli_core::runtime::{interruptible, until_done, wait_for};
 
-pub(crate) fn run(args: &SetupArgs) -> Outcome {
+pub fn run(args: &SetupArgs) -> Outcome {
     match &args.command {
         Some(SetupCommand::Install { archive, into }) => install::run(archive, into),
         Some(SetupCommand::Add(args)) if args.join.remote.ssh.is_some() => {

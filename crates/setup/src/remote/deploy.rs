@@ -5,14 +5,14 @@ use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, START_TIME};
 use super::{backup_key, checks};
-use crate::cli::start::setup::args::SetupArgs;
-use crate::cli::start::setup::files::{
+use crate::args::SetupArgs;
+use crate::files::{
     BACKUP_SERVICE, HostFile, HostFiles, NODES, SERVICE, TLS_CERT, TLS_KEY, UNIT_CHANGES, placed,
 };
-use crate::cli::start::setup::plan::ClusterPlan;
-use crate::cli::start::setup::protocol::{ClusterView, Request, VERSION};
-use crate::cli::start::setup::web::{Certificate, WebPlan};
-use crate::cli::start::setup::{create, server};
+use crate::plan::ClusterPlan;
+use crate::protocol::{ClusterView, Request, VERSION};
+use crate::web::{Certificate, WebPlan};
+use crate::{create, server};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::{self, Nodes};
 use rustchat_cli_core::console::output::print_text;
@@ -27,7 +27,7 @@ use std::time::SystemTime;
 /// Without this file, hosts that were all emptied would start an empty cluster with the old ID.
 const FOUNDED: &str = "founded";
 
-pub(in crate::cli::start::setup) async fn run(plan: &ClusterPlan, args: &SetupArgs) -> Outcome {
+pub(crate) async fn run(plan: &ClusterPlan, args: &SetupArgs) -> Outcome {
     let certificate = certificate(plan, args)?;
     let is_repeated = plan.out.exists();
     let nodes = if is_repeated { earlier_nodes(plan)? } else { plan.nodes()? };

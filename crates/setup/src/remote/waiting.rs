@@ -1,8 +1,8 @@
 //! Waits for servers that have been started.
 
 use super::host::Host;
-use crate::cli::start::setup::files::SERVICE;
-use crate::cli::start::setup::protocol::{ClusterView, Gateways, Request};
+use crate::files::SERVICE;
+use crate::protocol::{ClusterView, Gateways, Request};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::show_duration;
 use rustchat_cli_core::console::output::print_lines;
@@ -110,7 +110,7 @@ pub(super) async fn for_gateways(hosts: &mut [Host]) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::start::setup::protocol::ServerView;
+    use crate::protocol::ServerView;
 
     #[tokio::test(start_paused = true)]
     async fn a_copy_may_take_any_time_while_the_server_has_a_leader() {

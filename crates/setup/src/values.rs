@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// A server's settings by their dotted keys, such as `log.level`.
-pub(super) type Values = BTreeMap<String, toml::Value>;
+pub(crate) type Values = BTreeMap<String, toml::Value>;
 
-pub(super) fn dotted(table: toml::Table) -> Values {
+pub(crate) fn dotted(table: toml::Table) -> Values {
     let mut values = Values::new();
     for (key, value) in table {
         match value {
@@ -21,7 +21,7 @@ pub(super) fn dotted(table: toml::Table) -> Values {
 }
 
 /// Parses `KEY=VALUE`, with the value as a flag of `serve` has it.
-pub(super) fn parse_setting(text: &str) -> Result<(String, toml::Value), String> {
+pub(crate) fn parse_setting(text: &str) -> Result<(String, toml::Value), String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, such as capacity=2")?;
     match key {
         "store" | "store_file" => Err("use --store-file".to_owned()),
@@ -33,7 +33,7 @@ pub(super) fn parse_setting(text: &str) -> Result<(String, toml::Value), String>
     }
 }
 
-pub(super) fn parse_on_off(text: &str) -> Result<bool, String> {
+pub(crate) fn parse_on_off(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "on" | "yes" | "y" | "true" => Ok(true),
         "off" | "no" | "n" | "false" => Ok(false),
@@ -41,11 +41,11 @@ pub(super) fn parse_on_off(text: &str) -> Result<bool, String> {
     }
 }
 
-pub(super) fn quoted(text: &str) -> toml::Value {
+pub(crate) fn quoted(text: &str) -> toml::Value {
     toml::Value::String(text.to_owned())
 }
 
-pub(super) fn is_loopback(host: &str) -> bool {
+pub(crate) fn is_loopback(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 

@@ -21,7 +21,7 @@ use std::path::Path;
 /// Size limit of the unpacked archive, in bytes. A server's files have a few kilobytes.
 const LARGEST: u64 = 1 << 20;
 
-pub(super) fn run(archive: &Path, into: &Path) -> Outcome {
+pub(crate) fn run(archive: &Path, into: &Path) -> Outcome {
     let files = match archive.to_str() {
         Some("-") => archive::read(io::stdin().lock(), LARGEST),
         _ => archive::read(File::open(archive).map_err(|why| failed(archive, &why))?, LARGEST),
@@ -75,7 +75,7 @@ fn describe(files: &Files) -> Result<String, String> {
     }
 }
 
-pub(super) fn write(
+pub(crate) fn write(
     files: &HostFiles,
     into: &Path,
     owner: Option<&service_user::User>,
@@ -126,7 +126,7 @@ mod tests {
     #[test]
     fn an_archive_has_the_files_of_one_server_and_no_others() {
         let names = [NODES, SETTINGS, AUTHORITY, "keys/node-2.pem"];
-        let nodes = include_bytes!("../../../../nodes.conf");
+        let nodes = include_bytes!("../../../nodes.conf");
         let whole = Files::from(names.map(|name| (name.to_owned(), nodes.to_vec())));
         assert_eq!(describe(&whole).unwrap(), "Server 2 (127.0.0.1) of cluster \"west\"");
         for other in ["../outside", "/outside", "keys/cluster.key", "keys/node-3.pem"] {

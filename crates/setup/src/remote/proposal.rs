@@ -1,6 +1,6 @@
 //! The results of a command's checks and its steps, which the administrator confirms.
 
-use crate::cli::start::setup::args::RemoteArgs;
+use crate::args::RemoteArgs;
 use rustchat_cli_core::console::output::{print_lines, warn};
 use rustchat_cli_core::console::prompt::{can_ask, confirm};
 use rustchat_cli_core::outcome::{Failure, Kind};

@@ -7,13 +7,11 @@ use super::inherit::{Inherited, Overrides, inherit};
 use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, Deadline};
-use crate::cli::start::setup::args::{AddServerArgs, JoinArgs, ReplaceArgs};
-use crate::cli::start::setup::directory::ClusterDirectory;
-use crate::cli::start::setup::files::{HostFiles, NODES, SERVICE, SETTINGS, placed};
-use crate::cli::start::setup::protocol::{
-    ClusterView, Gateways, Installation, Request, ServerView, VERSION,
-};
-use crate::cli::start::setup::{nodes_text, server};
+use crate::args::{AddServerArgs, JoinArgs, ReplaceArgs};
+use crate::directory::ClusterDirectory;
+use crate::files::{HostFiles, NODES, SERVICE, SETTINGS, placed};
+use crate::protocol::{ClusterView, Gateways, Installation, Request, ServerView, VERSION};
+use crate::{nodes_text, server};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::secrets::hidden_in;
 use rustchat_cli_core::config::{Node, StoreUrl};
@@ -30,13 +28,13 @@ const PROMOTION_INTERVAL: Duration = Duration::from_secs(1);
 /// Time for a learner that has the snapshot to catch up with the log.
 const PROMOTION_TIME: Duration = Duration::from_secs(2 * 3600);
 
-pub(in crate::cli::start::setup) async fn replace(args: &ReplaceArgs) -> Outcome {
+pub(crate) async fn replace(args: &ReplaceArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
     let listed = dir.node(args.node_id)?.host.clone();
     run(dir, args.node_id, args.host.as_ref().unwrap_or(&listed), &args.join).await
 }
 
-pub(in crate::cli::start::setup) async fn add(args: &AddServerArgs) -> Outcome {
+pub(crate) async fn add(args: &AddServerArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
     let listed = dir.nodes.nodes.iter().find(|node| node.host == args.host);
     let node_id = args.node.or(listed.map(|node| node.node_id)).unwrap_or_else(|| unused_id(&dir));

@@ -16,7 +16,7 @@ use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde_json::json;
 use std::path::Path;
 
-pub(super) fn run(args: &AddServerArgs) -> Outcome {
+pub(crate) fn run(args: &AddServerArgs) -> Outcome {
     server::check_data(&args.data)?;
     let mut dir = ClusterDirectory::find(args.dir.as_deref())?;
     let node_id = node_id(args, &dir)?;

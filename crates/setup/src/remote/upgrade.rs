@@ -5,16 +5,16 @@ use super::host::Host;
 use super::program::Program;
 use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, START_TIME};
-use crate::cli::start::setup::args::UpgradeArgs;
-use crate::cli::start::setup::directory::ClusterDirectory;
-use crate::cli::start::setup::files::SERVICE;
-use crate::cli::start::setup::protocol::{ClusterView, HostState, Request, ServerView, VERSION};
+use crate::args::UpgradeArgs;
+use crate::directory::ClusterDirectory;
+use crate::files::SERVICE;
+use crate::protocol::{ClusterView, HostState, Request, ServerView, VERSION};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::console::output::print_text;
 use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use std::slice;
 
-pub(in crate::cli::start::setup) async fn run(args: &UpgradeArgs) -> Outcome {
+pub(crate) async fn run(args: &UpgradeArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
     args.node_ids.iter().try_for_each(|node_id| dir.node(*node_id).map(drop))?;
     let mut nodes = dir.nodes.nodes.clone();
@@ -168,7 +168,7 @@ async fn upgrade(host: &mut Host, planned: Option<&ServerView>) -> Result<(), Fa
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::start::setup::protocol::{Gateways, Member};
+    use crate::protocol::{Gateways, Member};
 
     #[test]
     fn a_server_is_stopped_only_while_all_others_are_ready() {

@@ -8,10 +8,10 @@ use rustchat_cli_core::outcome::Failure;
 use rustchat_wire::invitation;
 use std::path::Path;
 
-pub(super) const FILE: &str = "first-invitations";
-pub(super) const VALID_DAYS: u64 = 7;
+pub(crate) const FILE: &str = "first-invitations";
+pub(crate) const VALID_DAYS: u64 = 7;
 
-pub(super) fn text(codes: &[String], now_ms: u64) -> String {
+pub(crate) fn text(codes: &[String], now_ms: u64) -> String {
     let expires_at_ms = now_ms + VALID_DAYS * 86_400_000;
     let hash = |code: &str| blake3::Hash::from_bytes(invitation::hash(code));
     codes.iter().map(|code| format!("{} {expires_at_ms}\n", hash(code))).collect()
@@ -21,7 +21,7 @@ pub(super) fn text(codes: &[String], now_ms: u64) -> String {
 ///
 /// # Errors
 /// The file cannot be used. Ignoring it would leave registration open.
-pub(crate) fn commands(keys: &Path) -> Result<Vec<Command>, Failure> {
+pub fn commands(keys: &Path) -> Result<Vec<Command>, Failure> {
     let file = keys.join(FILE);
     let wrong = |why: &dyn std::fmt::Display| {
         let advice = "copy it from this server's archive again, or remove it";
@@ -44,7 +44,7 @@ fn parse(line: &str) -> Option<Invitation> {
     Some(Invitation { code_hash, expires_at_ms: expires.parse().ok()?, ..Invitation::default() })
 }
 
-pub(super) fn parse_count(text: &str) -> Result<usize, String> {
+pub(crate) fn parse_count(text: &str) -> Result<usize, String> {
     let count = text.parse().ok().filter(|count| *count <= limits::INVITATIONS);
     count.ok_or_else(|| format!("write a number from 0 to {}", limits::INVITATIONS))
 }

@@ -1,8 +1,8 @@
 //! Derives the configuration of a new server from those of the others. Does no I/O.
 
-use crate::cli::start::setup::files::{HostFile, HostFiles, NODES, SETTINGS};
-use crate::cli::start::setup::protocol::Installation;
-use crate::cli::start::setup::values::{Values, quoted};
+use crate::files::{HostFile, HostFiles, NODES, SETTINGS};
+use crate::protocol::Installation;
+use crate::values::{Values, quoted};
 use rustchat_cli_core::config::{Node, StoreUrl};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_server::web::Origin;
@@ -154,7 +154,7 @@ fn commonest<T: PartialEq>(all: &[T]) -> Option<&T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::start::setup::values::dotted;
+    use crate::values::dotted;
     use rustchat_chat::ids::NodeId;
 
     fn values(text: &str) -> Values {

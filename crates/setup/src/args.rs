@@ -195,7 +195,7 @@ pub struct RemoteArgs {
 }
 
 impl RemoteArgs {
-    pub(super) fn login(&self, dir: &Path) -> Result<SshLogin, Failure> {
+    pub(crate) fn login(&self, dir: &Path) -> Result<SshLogin, Failure> {
         match self.ssh.clone().flatten() {
             None => Ok(SshLogin::read(dir)?.unwrap_or_default()),
             user => Ok(SshLogin { user }),

@@ -1,11 +1,11 @@
 //! Reads the configuration of the agent's server, for a server that is to be like it.
 
 use super::service::output_of;
-use crate::cli::start::setup::files::{
+use crate::files::{
     BACKUP_SERVICE, BACKUP_TIMER, HostFile, HostFiles, NODES, SERVICE, SETTINGS, UNIT_CHANGES,
 };
-use crate::cli::start::setup::protocol::Installation;
-use crate::cli::start::setup::values::dotted;
+use crate::protocol::Installation;
+use crate::values::dotted;
 use rustchat_cli_core::config::StoreUrl;
 use rustchat_cli_core::config::settings::DEFAULT_FILE;
 use rustchat_cli_core::machine::archive::{PRIVATE, failed};

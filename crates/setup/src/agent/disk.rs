@@ -1,6 +1,6 @@
 //! Files and the data directory on the agent's host.
 
-use crate::cli::start::setup::files::HostFiles;
+use crate::files::HostFiles;
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::machine::data;
 use rustchat_cli_core::machine::effective_config::Effective;

@@ -7,7 +7,7 @@ use rustchat_cli_core::config::{self, ConfigError, Nodes};
 use rustchat_cli_core::outcome::Failure;
 
 /// Its errors name no line, since the text is in no file yet.
-pub(super) fn parse(text: &str) -> Result<Nodes, Failure> {
+pub(crate) fn parse(text: &str) -> Result<Nodes, Failure> {
     config::parse(NODES, text).map_err(|errors| {
         let without_line = |why: ConfigError| match why {
             ConfigError::Line { text, .. } => text,
@@ -19,7 +19,7 @@ pub(super) fn parse(text: &str) -> Result<Nodes, Failure> {
 }
 
 /// The text with this server, which may be listed already.
-pub(super) fn with_server(text: &str, node_id: NodeId, host: &str) -> Result<String, Failure> {
+pub(crate) fn with_server(text: &str, node_id: NodeId, host: &str) -> Result<String, Failure> {
     let nodes = parse(text)?.nodes;
     let mut text = text.to_owned();
     if nodes.iter().any(|node| node.node_id == node_id && node.host == host) {
@@ -33,7 +33,7 @@ pub(super) fn with_server(text: &str, node_id: NodeId, host: &str) -> Result<Str
 }
 
 /// Like [`with_server`], but moves a server that is listed with another host.
-pub(super) fn with_host(text: &str, node_id: NodeId, host: &str) -> Result<String, Failure> {
+pub(crate) fn with_host(text: &str, node_id: NodeId, host: &str) -> Result<String, Failure> {
     if !parse(text)?.nodes.iter().any(|node| node.node_id == node_id && node.host != host) {
         return with_server(text, node_id, host);
     }

@@ -2,9 +2,9 @@
 
 use super::host::Host;
 use super::proposal::Proposal;
-use crate::cli::start::setup::probe;
-use crate::cli::start::setup::protocol::{ClusterView, HostState, Member, Probe, Request, VERSION};
-use crate::cli::start::setup::values::Values;
+use crate::probe;
+use crate::protocol::{ClusterView, HostState, Member, Probe, Request, VERSION};
+use crate::values::Values;
 use futures::future::try_join_all;
 use rustchat_cli_core::codes::new_code;
 use rustchat_cli_core::config::Node;

@@ -13,11 +13,11 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 /// Ends a generated `nodes.conf`. Its empty line separates appended settings from the last server.
-pub(super) const NODES_END: &str =
+pub(crate) const NODES_END: &str =
     "\n# Settings of the whole cluster, such as store, may follow.\n";
 
 /// Refuses servers of which only some have a loopback address.
-pub(super) fn check_reachable(hosts: &[String]) -> Result<(), String> {
+pub(crate) fn check_reachable(hosts: &[String]) -> Result<(), String> {
     match hosts.iter().find(|host| is_loopback(host)) {
         Some(local) if !hosts.iter().all(|host| is_loopback(host)) => {
             Err(format!("the other servers cannot reach {local}: write its address on the network"))
@@ -26,7 +26,7 @@ pub(super) fn check_reachable(hosts: &[String]) -> Result<(), String> {
     }
 }
 
-pub(super) fn check_data(data: &Path) -> Result<(), Failure> {
+pub(crate) fn check_data(data: &Path) -> Result<(), Failure> {
     match data.is_absolute() {
         true => Ok(()),
         false => Err(Failure::usage("--data is a directory on the servers: begin it with /")),
@@ -34,7 +34,7 @@ pub(super) fn check_data(data: &Path) -> Result<(), Failure> {
 }
 
 /// Servers that share a host get the next ports, so this needs the hosts of those before it.
-pub(super) fn node_table(node_id: NodeId, host: &str, earlier_hosts: &[String]) -> String {
+pub(crate) fn node_table(node_id: NodeId, host: &str, earlier_hosts: &[String]) -> String {
     let text = format!("\n[[node]]\nid = {node_id}\n{}", address_lines(host));
     let before = earlier_hosts.iter().filter(|other| *other == host).count();
     let [client, peer, admin] = [SINGLE_CLIENT_PORT, SINGLE_PEER_PORT, SINGLE_ADMIN_PORT]
@@ -42,7 +42,7 @@ pub(super) fn node_table(node_id: NodeId, host: &str, earlier_hosts: &[String]) 
     text + &format!("client = {client}\npeer = {peer}\nadmin = {admin}\n")
 }
 
-pub(super) fn address_lines(host: &str) -> String {
+pub(crate) fn address_lines(host: &str) -> String {
     let mut text = format!("host = {}\n", quoted(host));
     // On its own machine, a host name often resolves to a loopback address.
     if host.parse::<IpAddr>().is_err() && !is_loopback(host) {
@@ -51,17 +51,17 @@ pub(super) fn address_lines(host: &str) -> String {
     text
 }
 
-pub(super) fn data(below: &Path, nodes: &Nodes, node_id: NodeId) -> PathBuf {
+pub(crate) fn data(below: &Path, nodes: &Nodes, node_id: NodeId) -> PathBuf {
     below.join(&nodes.cluster).join(node_id.to_string())
 }
 
-pub(super) fn archive_name(cluster: &str, node_id: NodeId) -> String {
+pub(crate) fn archive_name(cluster: &str, node_id: NodeId) -> String {
     format!("{cluster}-{node_id}.tar.gz")
 }
 
 /// The contents of a server's archive, from the cluster's directory `dir`. The server keeps its
 /// data under `below`.
-pub(super) fn files(
+pub(crate) fn files(
     dir: &Path,
     nodes: &Nodes,
     node_id: NodeId,
@@ -78,7 +78,7 @@ pub(super) fn files(
     Ok(files)
 }
 
-pub(super) fn keys(dir: &Path, node_id: NodeId) -> Result<Files, Failure> {
+pub(crate) fn keys(dir: &Path, node_id: NodeId) -> Result<Files, Failure> {
     read(dir, &[AUTHORITY, &format!("keys/node-{node_id}.pem")], &format!("keys/{WEB_FILE}"))
 }
 
@@ -91,14 +91,14 @@ fn read(dir: &Path, needed: &[&str], optional: &str) -> Result<Files, Failure> {
     Ok(files)
 }
 
-pub(super) fn mark_as_added(files: &mut Files) {
+pub(crate) fn mark_as_added(files: &mut Files) {
     let note =
         "This server joins its cluster at its first start, as with `rustchat serve --rejoin`.\n";
     files.insert(format!("keys/{ADDED_LATER}"), note.into());
 }
 
 /// The commented example, with this server's values.
-pub(super) fn settings(values: &Values) -> String {
+pub(crate) fn settings(values: &Values) -> String {
     let line = |line: &str| {
         let key = line.strip_prefix("# ").and_then(|rest| rest.split_once(" = "));
         match key.and_then(|(key, _)| values.get_key_value(key)) {
@@ -106,13 +106,13 @@ pub(super) fn settings(values: &Values) -> String {
             None => format!("{line}\n"),
         }
     };
-    include_str!("../../../../assets/rustchat.toml").lines().map(line).collect()
+    include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::start::setup::values::dotted;
+    use crate::values::dotted;
     use rustchat_cli_core::config::settings::KEYS;
 
     #[test]

@@ -1,8 +1,8 @@
 //! A server's host, with the agent that runs on it.
 
 use super::program::Program;
-use crate::cli::start::setup::files::{BACKUP_TIMER, HostFiles, SERVICE};
-use crate::cli::start::setup::protocol::{ClusterView, HostState, Request, VERSION};
+use crate::files::{BACKUP_TIMER, HostFiles, SERVICE};
+use crate::protocol::{ClusterView, HostState, Request, VERSION};
 use rustchat_cli_core::config::Node;
 use rustchat_cli_core::connection::ssh::{Ssh, SshLogin};
 use rustchat_cli_core::console::output::print_lines;

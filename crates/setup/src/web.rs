@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::Path;
 
-pub(super) const FILE: &str = "web.toml";
+pub(crate) const FILE: &str = "web.toml";
 const PORT: u16 = 443;
 /// Servers that share a host get the ports from this one on. So do those on loopback, which
 /// ordinary users start.
@@ -43,7 +43,7 @@ pub enum Certificate {
 }
 
 #[derive(Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-pub(super) struct WebPlan {
+pub(crate) struct WebPlan {
     pub certificate: Certificate,
     /// The host name with the addresses of all servers.
     pub name: Option<String>,
@@ -58,12 +58,12 @@ pub(super) struct WebPlan {
 
 impl WebPlan {
     /// Off for a directory without the file.
-    pub(super) fn read(dir: &Path) -> Result<Self, Failure> {
+    pub(crate) fn read(dir: &Path) -> Result<Self, Failure> {
         Ok(toml_file::read(&dir.join(FILE))?.unwrap_or_default())
     }
 
     /// Refuses a host for which no authority would issue a certificate.
-    pub(super) fn check_host(&self, host: &str) -> Result<(), Failure> {
+    pub(crate) fn check_host(&self, host: &str) -> Result<(), Failure> {
         let authority = Directory::parse(self.acme.as_deref().unwrap_or("letsencrypt"));
         let is_refused = authority.is_some_and(|authority| authority.refuses(host));
         let is_public_name = host.contains('.') && host.parse::<IpAddr>().is_err() && !is_refused;
@@ -77,14 +77,14 @@ impl WebPlan {
     }
 
     /// Writes the certificate for all servers, if the cluster makes its own.
-    pub(super) fn issue(&self, dir: &Path, nodes: &Nodes) -> Result<Option<Issued>, Failure> {
+    pub(crate) fn issue(&self, dir: &Path, nodes: &Nodes) -> Result<Option<Issued>, Failure> {
         let name = self.name.as_deref().and_then(Host::parse);
         let issue = || web_certificate::issue(&dir.join("keys"), nodes, name.as_slice(), false);
         (self.certificate == Certificate::Own).then(issue).transpose()
     }
 
     /// A server's addresses for browsers, the shared one first.
-    pub(super) fn urls(&self, nodes: &Nodes, node_id: NodeId) -> Vec<String> {
+    pub(crate) fn urls(&self, nodes: &Nodes, node_id: NodeId) -> Vec<String> {
         let Some((host, port)) = self.address(nodes, node_id) else { return Vec::new() };
         let hosts = self.name.as_deref().into_iter().chain([host]);
         let urls = hosts.map(|host| Origin::parse(&format!("https://{}", host_port(host, port))));
@@ -93,7 +93,7 @@ impl WebPlan {
         urls
     }
 
-    pub(super) fn settings(&self, nodes: &Nodes, node_id: NodeId) -> Values {
+    pub(crate) fn settings(&self, nodes: &Nodes, node_id: NodeId) -> Values {
         let mut values = Values::from_iter(self.push.then(|| ("push".to_owned(), true.into())));
         let Some((host, port)) = self.address(nodes, node_id) else { return values };
         let listen = match Host::parse(host) {
@@ -143,11 +143,11 @@ impl WebPlan {
     }
 }
 
-pub(super) fn parse_certificate(text: &str) -> Result<Certificate, String> {
+pub(crate) fn parse_certificate(text: &str) -> Result<Certificate, String> {
     Certificate::from_str(text, true)
         .map_err(|_| "write off, acme, own, public or proxy".to_owned())
 }
 
-pub(super) fn parse_name(text: &str) -> Result<String, String> {
+pub(crate) fn parse_name(text: &str) -> Result<String, String> {
     if text.is_empty() { Ok(String::new()) } else { Ok(web_certificate::host(text)?.to_string()) }
 }

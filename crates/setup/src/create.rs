@@ -23,15 +23,15 @@ use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::time::SystemTime;
 
-pub(super) const CODES: &str = "invitations.txt";
+pub(crate) const CODES: &str = "invitations.txt";
 
-pub(super) const PROXY_ADVICE: &str =
+pub(crate) const PROXY_ADVICE: &str =
     "Set up the proxy on each server: docs/admin/gateways.md has nginx and Caddy.";
 
-pub(super) const PUSH_ADVICE: &str =
+pub(crate) const PUSH_ADVICE: &str =
     "Each person turns push on with /push; `rustchat drill ROOM` tests it.";
 
-pub(super) fn run(plan: &ClusterPlan, as_json: bool) -> Outcome {
+pub(crate) fn run(plan: &ClusterPlan, as_json: bool) -> Outcome {
     let written = directory(plan)?;
     if as_json {
         return print_json_line(document(plan, &written));
@@ -40,14 +40,14 @@ pub(super) fn run(plan: &ClusterPlan, as_json: bool) -> Outcome {
     Ok(End::Done)
 }
 
-pub(super) struct Written {
+pub(crate) struct Written {
     key: Fingerprint,
     /// The address of the page that people are given.
     web_url: Option<String>,
     web_certificate: Option<Issued>,
 }
 
-pub(super) fn directory(plan: &ClusterPlan) -> Result<Written, Failure> {
+pub(crate) fn directory(plan: &ClusterPlan) -> Result<Written, Failure> {
     DirBuilder::new().mode(0o700).create(&plan.out).map_err(|why| failed(&plan.out, &why))?;
     // An incomplete directory would be in the way of the next attempt.
     write(plan).inspect_err(|_| drop(fs::remove_dir_all(&plan.out)))

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The agent's first answer.
-pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[derive(Deserialize, Serialize)]
-pub(super) enum Request {
+pub(crate) enum Request {
     /// Answers with milliseconds of UNIX time.
     Clock,
     /// Answers with [`HostState`].
@@ -55,7 +55,7 @@ pub(super) enum Request {
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub(super) struct HostState {
+pub(crate) struct HostState {
     pub has_systemd: bool,
     /// The settings are installed last, so they mark a complete installation.
     pub has_settings: bool,
@@ -73,7 +73,7 @@ pub(super) struct HostState {
 }
 
 #[derive(Clone, Deserialize, Serialize)]
-pub(super) struct Probe {
+pub(crate) struct Probe {
     pub host: String,
     pub port: u16,
     /// `None` if a server has the port.
@@ -82,7 +82,7 @@ pub(super) struct Probe {
 
 /// The cluster, as seen from one host.
 #[derive(Default, Deserialize, Serialize)]
-pub(super) struct ClusterView {
+pub(crate) struct ClusterView {
     /// The output of `status`.
     pub table: String,
     pub leader: Option<NodeId>,
@@ -95,14 +95,14 @@ pub(super) struct ClusterView {
 }
 
 #[derive(Deserialize, Serialize)]
-pub(super) struct Member {
+pub(crate) struct Member {
     pub node_id: NodeId,
     pub host: String,
     pub is_voter: bool,
 }
 
 #[derive(Deserialize, Serialize)]
-pub(super) struct ServerView {
+pub(crate) struct ServerView {
     pub node_id: NodeId,
     pub version: String,
     pub has_joined: bool,
@@ -117,7 +117,7 @@ pub(super) struct ServerView {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
-pub(super) enum Gateways {
+pub(crate) enum Gateways {
     Usable,
     /// The first certificate is being ordered.
     Waiting,
@@ -125,22 +125,22 @@ pub(super) enum Gateways {
 }
 
 impl ClusterView {
-    pub(super) fn server(&self, node_id: NodeId) -> Option<&ServerView> {
+    pub(crate) fn server(&self, node_id: NodeId) -> Option<&ServerView> {
         self.servers.iter().find(|server| server.node_id == node_id)
     }
 
-    pub(super) fn member(&self, node_id: NodeId) -> Option<&Member> {
+    pub(crate) fn member(&self, node_id: NodeId) -> Option<&Member> {
         self.members.iter().rfind(|member| member.node_id == node_id)
     }
 
-    pub(super) fn is_ready(&self, node_id: NodeId) -> bool {
+    pub(crate) fn is_ready(&self, node_id: NodeId) -> bool {
         self.server(node_id).is_some_and(|server| server.obstacles.is_empty())
     }
 }
 
 /// The configuration of an installed server, without its keys.
 #[derive(Clone, Default, Deserialize, Serialize)]
-pub(super) struct Installation {
+pub(crate) struct Installation {
     pub node_id: NodeId,
     pub host: String,
     /// The text of `nodes.conf`.

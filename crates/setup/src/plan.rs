@@ -24,7 +24,7 @@ const DEFAULT_INVITATIONS: usize = 10;
 const ABOUT_PUSH: &str = "Push calls people whose chat is closed. For that, the servers post to \
                           Apple,\nGoogle, Mozilla, Microsoft, Goguma or ntfy.sh.";
 
-pub(super) struct ClusterPlan {
+pub(crate) struct ClusterPlan {
     pub cluster: String,
     /// The servers' hosts, for the node IDs from 1 on.
     pub hosts: Vec<String>,
@@ -37,7 +37,7 @@ pub(super) struct ClusterPlan {
 
 impl ClusterPlan {
     /// Asks on the terminal for the values that the options do not give.
-    pub(super) fn of(args: &SetupArgs) -> Result<Self, Failure> {
+    pub(crate) fn of(args: &SetupArgs) -> Result<Self, Failure> {
         let asks = args.cluster.is_none() || args.hosts.is_empty();
         if asks && !io::stdin().is_terminal() {
             return Err(Failure::usage(
@@ -83,17 +83,17 @@ impl ClusterPlan {
     }
 
     /// The servers, before the cluster has its ID.
-    pub(super) fn nodes(&self) -> Result<Nodes, Failure> {
+    pub(crate) fn nodes(&self) -> Result<Nodes, Failure> {
         parse(&self.cluster, &self.hosts).map_err(Failure::usage)
     }
 
-    pub(super) fn chat_command(&self, key: Fingerprint) -> String {
+    pub(crate) fn chat_command(&self, key: Fingerprint) -> String {
         let first = self.hosts.first().map(|host| host_port(host, SINGLE_CLIENT_PORT));
         let server = shell::word(&first.unwrap_or_default());
         format!("rustchat chat --server {server} --fingerprint {key}")
     }
 
-    pub(super) fn nodes_conf(&self, id: ClusterId) -> String {
+    pub(crate) fn nodes_conf(&self, id: ClusterId) -> String {
         format!(
             "# The servers of the cluster: the same file on every one of them.\n\
              cluster = {}\ncluster_id = \"{id}\"\ndiscovery = {}\n{}{NODES_END}",
