@@ -53,7 +53,9 @@ fn server_settings_have_their_keys_variables_flags_and_defaults() {
     for [key, variable_name, flag, default, _] in &rows {
         let key = key.trim_matches('`');
         assert_eq!(variable_name.trim_matches('`'), variable(key));
-        assert!(help.split_whitespace().any(|word| word == flag.trim_matches('`')), "{flag}");
+        let expected = format!("--{}", key.replace(['.', '_'], "-"));
+        let has_flag = help.split_whitespace().any(|word| word == expected);
+        assert_eq!(flag.trim_matches('`'), if has_flag { &expected } else { "none" }, "{key}");
         // The other defaults depend on the machine or the cluster, and are described in words.
         if default.starts_with('`') && !default.contains(' ') && !default.contains("CLUSTER") {
             assert_eq!(shown["settings"][key]["value"], default.trim_matches('`'), "{key}");

@@ -4,6 +4,7 @@
 use super::installed::given_or_here;
 use super::last_store::Server;
 use crate::config::dirs::{keys_beside, keys_of_data};
+use crate::config::secrets::HIDDEN;
 use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::outcome::Failure;
@@ -151,12 +152,19 @@ impl Effective {
         row("no_proxy", list(settings.no_proxy.value.entries()), &settings.no_proxy.origin);
         let unlimited = &settings.push.unlimited;
         row("push_unlimited", list(&unlimited.value.entries()), &unlimited.origin);
+        let backup = &settings.backup;
+        let public = backup.recipients.value.iter();
+        let public = public.map(|key| if key.starts_with("age1") { key } else { HIDDEN });
+        row("backup_recipients", list(&Vec::from_iter(public)), &backup.recipients.origin);
+        row("backup_compress", backup.compress.value.to_string(), &backup.compress.origin);
+        row("backup_copy", or_off(backup.copy.value.as_ref().map(|_| HIDDEN)), &backup.copy.origin);
         for row in &mut rows {
             match (row.key.as_str(), &self.store.value) {
                 ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
                 ("https_proxy", _) => {
                     row.whole.extend(https_proxy.value.as_ref().and_then(Proxy::authorization))
                 }
+                ("backup_copy", _) => row.whole.extend(backup.copy.value.clone()),
                 ("shutdown_grace", _) => row.words = Some(units::in_words(grace.value)),
                 ("repair_after", _) => row.words = Some(units::in_words(repair_after.value)),
                 _ => {}

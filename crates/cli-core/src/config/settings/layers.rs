@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 42] = [
+const TABLE: [(&str, Kind); 45] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -50,6 +50,9 @@ const TABLE: [(&str, Kind); 42] = [
     ("repair_after", Kind::Amount),
     ("move_rate", Kind::Amount),
     ("file_rate", Kind::Amount),
+    ("backup_recipients", Kind::List),
+    ("backup_compress", Kind::Switch),
+    ("backup_copy", Kind::Text),
     ("log.level", Kind::Text),
     ("log.format", Kind::Text),
     ("log.dir", Kind::Text),
@@ -67,10 +70,8 @@ pub const KEYS: [&str; TABLE.len()] = {
 /// Another variable for `log.level`, which all commands read.
 const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
 /// Variables that other commands read, and that must not cause a warning.
-const OTHER_VARIABLES: [&str; 10] = [
+const OTHER_VARIABLES: [&str; 8] = [
     FILE_VARIABLE,
-    "RUSTCHAT_BACKUP_COMPRESS",
-    "RUSTCHAT_BACKUP_RECIPIENTS",
     "RUSTCHAT_CHAT_CONFIG",
     "RUSTCHAT_DISCOVERY",
     "RUSTCHAT_STATE",
@@ -210,6 +211,12 @@ impl Layers {
                 None
             }
         }
+    }
+
+    /// The value of a key, if a variable sets it. `read` accepts every text.
+    pub(super) fn of_variable<T>(&self, key: &str, read: fn(&str) -> T) -> Option<Given<T>> {
+        let raw = self.raw.get(key).filter(|raw| matches!(raw.origin, Origin::Variable(_)))?;
+        Some(Given { value: read(&raw.text), origin: raw.origin.clone() })
     }
 
     /// The path that `key` is set to. A relative path in the file starts at the file's directory.

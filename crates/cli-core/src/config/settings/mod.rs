@@ -1,6 +1,7 @@
 //! A server's own settings. Flags override the environment, which overrides the configuration file,
 //! which overrides the defaults. Every value remembers its origin.
 
+mod backup;
 mod layers;
 mod level;
 mod push;
@@ -12,6 +13,7 @@ use super::store_url::StoreUrl;
 pub use super::values::flag;
 pub use super::values::variable;
 use super::values::{list, switch};
+pub use backup::BackupSettings;
 use ipnet::IpNet;
 pub use layers::KEYS;
 use layers::Layers;
@@ -124,6 +126,7 @@ pub struct Settings {
     pub move_rate: Given<u64>,
     /// Bytes a second at which this server accepts files.
     pub file_rate: Given<u64>,
+    pub backup: BackupSettings,
     pub log: LogSettings,
     /// Problems that are not errors, such as unknown variables.
     pub warnings: Vec<String>,
@@ -214,6 +217,7 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         file_rate: layers
             .take("file_rate", rate)
             .unwrap_or_else(|| Given::default_of(limits::FILE_RATE)),
+        backup: backup::read(layers),
         log: LogSettings {
             level: level.unwrap_or_else(usual),
             format: layers
@@ -491,6 +495,7 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "push_hosts" | "push_unlimited" => push::hosts(text).map(drop),
         "push_contact" => push::contact(text).map(drop),
         "push_delay" | "urgent_interval" => push::wait(text).map(drop),
+        "backup_recipients" => backup::recipients(text).map(drop),
         _ => Ok(()),
     }
 }

@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 42] = [
+const VALUES: [(&str, [&str; 3]); 45] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -61,6 +61,9 @@ const VALUES: [(&str, [&str; 3]); 42] = [
     ("repair_after", ["\"1s\"", "2m", "3h"]),
     ("move_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
     ("file_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
+    ("backup_recipients", ["[\"age1a\", \"age1b\"]", "age1b", "age1c,age1d"]),
+    ("backup_compress", ["true", "false", "true"]),
+    ("backup_copy", ["\"a,b\"", "cp 'b', c", "c"]),
     ("log.level", ["\"warn\"", "debug", "rustchat=trace"]),
     ("log.format", ["\"text\"", "json", "auto"]),
     ("log.dir", ["\"/a\"", "/b", "/c"]),
@@ -116,6 +119,9 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "repair_after" => of(&settings.repair_after, units::show_duration),
         "file_rate" => of(&settings.file_rate, |rate| units::show_size(rate) + "/s"),
         "move_rate" => of(&settings.move_rate, |rate| units::show_size(rate) + "/s"),
+        "backup_recipients" => of(&settings.backup.recipients, joined),
+        "backup_compress" => of(&settings.backup.compress, |on| on.to_string()),
+        "backup_copy" => of(&settings.backup.copy, Option::unwrap),
         "log.level" => of(&settings.log.level, |level| level),
         "log.format" => of(&settings.log.format, |format| format.name().to_owned()),
         "log.dir" => path(&settings.log.dir),
