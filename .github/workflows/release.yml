@@ -28,7 +28,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare
-      # Only servers use the default features, and they run on Linux.
+      # This leaves out only MongoDB, which is for servers, and they run on Linux.
       - run: cargo build --locked --profile dist -p rustchat --no-default-features
       - run: target/dist/rustchat --version
       - run: assets/packaging/archive target/dist/rustchat aarch64-macos-client

@@ -1,7 +1,7 @@
 //! Reads a backup from end to end, and checks that it is complete and consistent.
 
 use crate::file::{PieceKind, Reader, decode_rows};
-use crate::manifest::{Counts, Header, unhex};
+use crate::manifest::{Counts, Header, Trailer, unhex};
 use crate::source::count;
 use crate::{BackupError, damaged, header};
 use rustchat_chat::ids::ClusterId;
@@ -18,6 +18,15 @@ use std::io::Read;
 pub struct Checked {
     pub head: Header,
     pub counts: Counts,
+    /// The configuration of the server that made the backup. It has private keys and passwords.
+    pub configuration: Option<Vec<u8>>,
+}
+
+impl Checked {
+    /// When the backup was made, in milliseconds of Unix time.
+    pub const fn made_at_ms(&self) -> u64 {
+        self.head.at_ms
+    }
 }
 
 /// Reads a backup's pieces, verifies their checksums and passes every page of rows to `take`. The
@@ -49,13 +58,15 @@ pub fn inspect(
                 take(&head, rows)?;
             }
             (PieceKind::Counts, payload) => {
-                let counts: Counts = serde_json::from_slice(&payload).map_err(damaged)?;
+                let Trailer { counts, configuration } =
+                    serde_json::from_slice(&payload).map_err(damaged)?;
                 counted.pieces = pieces;
                 if counts != counted {
                     return Err(damaged("its number of rows is wrong"));
                 }
                 reader.end()?;
-                return Ok(Checked { head, counts });
+                let configuration = configuration.map(hex::decode).transpose().map_err(damaged)?;
+                return Ok(Checked { head, counts, configuration });
             }
             (PieceKind::Head, _) => return Err(damaged("it has two headers")),
         }

@@ -17,6 +17,8 @@ use std::io::{ErrorKind, Read};
 
 const TITLE: &[u8] = b"rustchat backup 1\n";
 const SUM: usize = 32;
+/// The kind and the length of a piece.
+const PREFIX: usize = 5;
 const KEY: &str = "rustchat 2026 backup file v1";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +55,67 @@ impl RunningChecksum {
     }
 }
 
+/// The place after a piece.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Position {
+    checksum: [u8; SUM],
+    pieces: u64,
+}
+
+/// Holds back the last piece of a backup that arrives in arbitrary parts. It verifies nothing.
+pub(crate) struct Splitter {
+    /// The bytes that are left of the title or of the current payload.
+    to_skip: usize,
+    /// The bytes between two payloads: a checksum, a kind and a length.
+    gap: Vec<u8>,
+    previous: Position,
+    last: Vec<u8>,
+}
+
+impl Splitter {
+    pub(crate) fn new() -> Self {
+        // No checksum precedes the first piece.
+        let gap = vec![0; SUM];
+        Self { to_skip: TITLE.len(), gap, previous: Position::default(), last: Vec::new() }
+    }
+
+    /// Takes the next bytes, and returns those that come before the last piece.
+    ///
+    /// # Errors
+    /// The last piece is too long.
+    pub(crate) fn before_last<'a>(&mut self, bytes: &'a [u8]) -> Result<&'a [u8], BackupError> {
+        let mut at = 0;
+        while self.last.is_empty() {
+            let skipped = self.to_skip.min(bytes.len() - at);
+            self.to_skip -= skipped;
+            at += skipped;
+            let Some(&byte) = bytes.get(at) else { break };
+            if self.gap.len() == SUM && byte == PieceKind::Counts as u8 {
+                self.previous.checksum.copy_from_slice(&self.gap);
+                break;
+            }
+            at += 1;
+            self.gap.push(byte);
+            if let Some(&[_kind, a, b, c, d]) = self.gap.get(SUM..) {
+                self.to_skip = u32::from_be_bytes([a, b, c, d]) as usize;
+                self.previous.pieces += 1;
+                self.gap.clear();
+            }
+        }
+        let (before, last) = bytes.split_at(at);
+        if self.last.len() + last.len() > PREFIX + limits::BACKUP_PIECE + SUM {
+            return Err(damaged("its last piece is too long"));
+        }
+        self.last.extend_from_slice(last);
+        Ok(before)
+    }
+
+    /// Returns the bytes that were held back, and the place where they begin.
+    pub(crate) fn finish(self) -> (Position, Vec<u8>) {
+        (self.previous, self.last)
+    }
+}
+
 pub(crate) struct Writer {
     chain: RunningChecksum,
     pub pieces: u64,
@@ -63,9 +126,14 @@ impl Writer {
         Self { chain: RunningChecksum::new(), pieces: 0 }
     }
 
+    /// Continues a backup.
+    pub(crate) const fn after(Position { checksum, pieces }: Position) -> Self {
+        Self { chain: RunningChecksum(checksum), pieces }
+    }
+
     /// Encodes the next piece. The title precedes the first one.
     pub(crate) fn piece(&mut self, kind: PieceKind, payload: &[u8]) -> Bytes {
-        let mut out = BytesMut::with_capacity(TITLE.len() + payload.len() + SUM + 5);
+        let mut out = BytesMut::with_capacity(TITLE.len() + payload.len() + SUM + PREFIX);
         if self.pieces == 0 {
             out.put_slice(TITLE);
         }
@@ -110,6 +178,11 @@ impl<R: Read> Reader<R> {
             return Err(damaged("it does not begin as a backup of format 1"));
         }
         Ok(reader)
+    }
+
+    /// Reads the rest of a backup.
+    pub(crate) const fn after(Position { checksum, pieces }: Position, from: R) -> Self {
+        Self { from, chain: RunningChecksum(checksum), pieces }
     }
 
     fn take<const N: usize>(&mut self) -> Result<[u8; N], BackupError> {

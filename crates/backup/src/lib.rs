@@ -5,6 +5,7 @@
 //! source      store, and the state at one applied index → bytes, a piece at a time
 //! file        the format of a piece, and the checksums that reveal damage
 //! header      the format that a backup states, and what older binaries make of it
+//! configuration  a backup's bytes → the same backup with a server's configuration
 //! check       everything that can be verified without a cluster
 //! restore     pieces → an empty store
 //! merge       pieces → the gaps in the history of a recovered or restored store
@@ -12,6 +13,7 @@
 //! ```
 
 mod check;
+mod configuration;
 mod file;
 mod header;
 mod manifest;
@@ -25,6 +27,7 @@ mod stopped;
 mod tests;
 
 pub use check::{Checked, check, inspect};
+pub use configuration::{MAX_CONFIGURATION, WithConfiguration};
 pub use merge::{Merge, Merged};
 pub use online::stream;
 pub use restore::{NewCluster, restore};

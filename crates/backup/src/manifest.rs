@@ -62,7 +62,17 @@ pub struct Header {
     pub without_files: bool,
 }
 
-/// The document after the rows. Keys are sorted.
+/// The document after the rows.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Trailer {
+    #[serde(flatten)]
+    pub counts: Counts,
+    /// A server's configuration, in hexadecimal digits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub configuration: Option<String>,
+}
+
+/// How much a backup contains. Keys are sorted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
     pub conversations: u64,

@@ -3,7 +3,8 @@
 mod formats;
 
 use crate::{
-    BackupError, BackupRequest, Checked, NewCluster, check, inspect, of_stopped, restore, stream,
+    BackupError, BackupRequest, Checked, NewCluster, WithConfiguration, check, inspect, of_stopped,
+    restore, stream,
 };
 use async_trait::async_trait;
 use rand::SeedableRng;
@@ -276,6 +277,35 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
         .await;
         assert_eq!(rows_of(&backup).0.head.applied.index, LogIndex(applied), "{voters:?}");
     }
+}
+
+#[tokio::test]
+async fn a_configuration_is_added_to_a_backup_without_hiding_damage() {
+    let source = of_stopped(killed(vec![vec![1]]).await, BackupRequest::default()).await;
+    let backup = gather(source.unwrap()).await;
+    let add = |backup: &[u8], part: usize| {
+        let mut adder = WithConfiguration::new(b"\0secret".to_vec()).unwrap();
+        let mut all = Vec::new();
+        for bytes in backup.chunks(part) {
+            all.extend(adder.pass(bytes)?);
+        }
+        all.extend(adder.finish()?);
+        check(&all[..])
+    };
+    let plain = check(&backup[..]).unwrap();
+    assert_eq!(plain.configuration, None);
+    let expected = Checked { configuration: Some(b"\0secret".to_vec()), ..plain };
+    for part in (1..80).chain([backup.len()]) {
+        assert_eq!(add(&backup, part).unwrap(), expected, "in parts of {part}");
+    }
+    for at in 0..backup.len() {
+        assert!(add(&backup[..at], 7).is_err(), "truncated at {at}");
+        let mut changed = backup.clone();
+        changed[at] ^= 1;
+        assert!(add(&changed, 7).is_err(), "changed at {at}");
+    }
+    assert!(add(&[&backup[..], b"x"].concat(), 7).is_err());
+    assert!(WithConfiguration::new(vec![0; crate::MAX_CONFIGURATION + 1]).is_none());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -3,6 +3,7 @@
 //!
 //! Start at [`outcome`] for the result of a command, or at [`config`] for the settings.
 
+pub mod backup_file;
 pub mod codes;
 pub mod config;
 pub mod connection;

@@ -3,7 +3,6 @@
 
 mod backups;
 mod compressed;
-#[cfg(feature = "age")]
 mod encrypted;
 mod repairs;
 mod reserve;

@@ -37,7 +37,7 @@ fn libraries(options: &str) -> BTreeSet<String> {
     let mut tree = Command::new(env!("CARGO"));
     tree.args(["tree", "--locked", "--prefix", "none", "--format", "{p} {f}"]);
     let lines = output_lines(tree.args(options.split(' ')));
-    // The demo's binary lacks MongoDB and `age`, and it builds neither of the other two packages.
+    // The demo's binary lacks MongoDB, and it builds neither of the other two packages.
     let differing = ["rustchat ", "rustchat-testing ", "tests-quick "];
     let is_shared = |line: &String| !differing.iter().any(|name| line.starts_with(name));
     lines.into_iter().filter(|line| is_shared(line) && !line.ends_with("(*)")).collect()

@@ -22,15 +22,9 @@ pub(super) fn recipient(dir: &Path) -> Result<Option<String>, Failure> {
     }
 }
 
-#[cfg(feature = "age")]
 #[expect(deprecated, reason = "Debian's `age` reads only X25519 keys")]
 fn generate() -> Option<String> {
     use age::secrecy::ExposeSecret;
     let key = age::x25519::Identity::generate();
     Some(format!("{PUBLIC_KEY}{}\n{}\n", key.to_public(), key.to_string().expose_secret()))
-}
-
-#[cfg(not(feature = "age"))]
-fn generate() -> Option<String> {
-    None
 }

@@ -144,7 +144,6 @@ fn steps(plan: &ClusterPlan, hosts: &[Host]) -> Vec<String> {
     });
     let how = match hosts.iter().filter(|host| host.state.has_settings).count() {
         kept if kept == hosts.len() => "with the settings that they have",
-        _ if cfg!(not(feature = "age")) => "NOT encrypted in this build",
         0 => "encrypted",
         _ => "encrypted on the hosts that are installed now",
     };

@@ -2,7 +2,6 @@
 //! it to its final name.
 
 use super::args::CreateArgs;
-use super::read::verify;
 use super::report::{document, print_verdict};
 use super::rotation::Encoding;
 use super::target::BackupFile;
@@ -10,6 +9,7 @@ use super::{fetch, rotation};
 use rustchat_admin_api::{BACKUP, Empty, Request, ResultCode};
 use rustchat_backup::of_stopped;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::backup_file::verify;
 use rustchat_cli_core::connection::api::{endpoints, read};
 use rustchat_cli_core::connection::error::Error;
 use rustchat_cli_core::connection::http::{self, Endpoint};
@@ -51,6 +51,14 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         &recipients,
         reserve,
     )?;
+    // The configuration has private keys and passwords.
+    if args.dir.is_some()
+        && !recipients.is_empty()
+        && !args.admin.is_remote()
+        && let Some(configuration) = None
+    {
+        target.add_configuration(configuration);
+    }
     let server = if let Some(StoppedServer { location, node_id }) = stopped {
         let _owner = KeepOwner::of_data(&location);
         wait_for(with_store(&location, node_id, async |store| {
@@ -69,8 +77,8 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         };
         Some(server)
     };
-    let own_key = target.finish()?;
-    let checked = verify(target.part(), &own_key).map(|file| file.checked).map_err(|why| {
+    let verified = target.finish().and_then(|own_key| verify(target.part(), &own_key));
+    let checked = verified.map(|file| file.checked).map_err(|why| {
         // The server stopped or the connection broke during the transfer. The server's data is not
         // damaged.
         let is_cut = server.is_some() && why.kind == Kind::Data;

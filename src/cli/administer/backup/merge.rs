@@ -1,9 +1,8 @@
 //! `rustchat backup merge`: adds the messages of backups to a stopped server that lacks them.
 
 use super::args::ReadArgs;
-use super::encryption::Identities;
-use super::read::{Verified, about, open, verify};
 use rustchat_backup::{Merge, Merged};
+use rustchat_cli_core::backup_file::{Identities, Verified, about, open_with, verify};
 use rustchat_cli_core::console::json::print_json_line;
 use rustchat_cli_core::console::output::print_line;
 use rustchat_cli_core::console::progress::Meter;
@@ -73,7 +72,7 @@ fn merge(
     }
     for (file, _) in backups {
         merge
-            .add(reserve.limit(open(file, identities, "merging")?))
+            .add(reserve.limit(open_with(file, identities, "merging")?))
             .map_err(|why| about(file, why))?;
     }
     let _meter = Meter::step("counting the messages that are still missing");

@@ -2,23 +2,18 @@
 
 pub(crate) mod args;
 
-mod compression;
 mod create;
-#[cfg_attr(not(feature = "age"), path = "without_age.rs")]
-mod encryption;
 mod fetch;
 mod merge;
-mod read;
 mod report;
 mod restore;
 mod rotation;
 mod target;
 
 use args::BackupCommand;
-use encryption::Identities;
-use read::{about, open, verify};
 use report::{document, print, print_verdict};
 use rustchat_backup::inspect;
+use rustchat_cli_core::backup_file::{Identities, about, open, verify};
 use rustchat_cli_core::console::json::print_json_line;
 use rustchat_cli_core::outcome::Outcome;
 
@@ -26,7 +21,7 @@ pub(crate) fn run(command: &BackupCommand) -> Outcome {
     match command {
         BackupCommand::Create(args) => create::run(args),
         BackupCommand::Inspect { file, read } => {
-            let opened = open(file, &Identities::read(&read.identity)?, "reading")?;
+            let opened = open(file, &read.identity)?;
             let checked = inspect(opened, |_, _| Ok(())).map_err(|why| about(file, why))?;
             if read.json { print_json_line(document(file, &checked)) } else { print(&checked) }
         }

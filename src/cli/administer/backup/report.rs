@@ -33,7 +33,7 @@ fn part(Checked { head, .. }: &Checked) -> Option<String> {
 }
 
 pub(super) fn summary(checked: &Checked) -> String {
-    let Checked { head, counts } = checked;
+    let Checked { head, counts, .. } = checked;
     let conversations = counts.conversations.saturating_add(counts.rooms);
     let summary = format!(
         "cluster {} at entry {}: {} users, {conversations} conversations, {} messages",
@@ -46,7 +46,7 @@ pub(super) fn summary(checked: &Checked) -> String {
     }
 }
 
-pub(super) fn document(file: &Path, Checked { head, counts }: &Checked) -> Value {
+pub(super) fn document(file: &Path, Checked { head, counts, .. }: &Checked) -> Value {
     json!({
         "applied": head.applied, "at": rfc3339(head.at_ms),
         "cluster": { "generation": head.generation, "id": head.cluster, "name": head.cluster_name },
@@ -60,7 +60,7 @@ pub(super) fn document(file: &Path, Checked { head, counts }: &Checked) -> Value
 }
 
 pub(super) fn print(checked: &Checked) -> Outcome {
-    let Checked { head, counts } = checked;
+    let Checked { head, counts, .. } = checked;
     let at = rfc3339(head.at_ms);
     let mut out = output();
     let yes = |yes: bool, text: &'static str| if yes { text } else { "no" };

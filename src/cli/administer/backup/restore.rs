@@ -2,8 +2,6 @@
 //! overwriting any data.
 
 use super::args::RestoreArgs;
-use super::encryption::Identities;
-use super::read::{Verified, open, verify};
 use super::report::{document, summary};
 use rustchat_backup::recovery::rollback;
 use rustchat_backup::{Checked, NewCluster};
@@ -11,6 +9,7 @@ use rustchat_chat::links::Link;
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
+use rustchat_cli_core::backup_file::{Identities, Verified, open_with, verify};
 use rustchat_cli_core::console::json::print_json_line;
 use rustchat_cli_core::console::output::{print_line, warn};
 use rustchat_cli_core::console::shell;
@@ -50,7 +49,7 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
     let _owner = KeepOwner::of_data(location);
     let old = if args.move_aside { later_state(location, &checked) } else { None };
     let reserve = Reserve::of_store(location);
-    let from = reserve.limit(open(file, &identities, "restoring")?);
+    let from = reserve.limit(open_with(file, &identities, "restoring")?);
     let (moved, state) = wait_for(async {
         match location {
             DataLocation::Directory(_) => reserve.check(embedded::bytes_to_import(bytes))?,

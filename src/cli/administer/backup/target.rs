@@ -1,9 +1,10 @@
 //! The output file of a backup, which appears under its name only when it is complete.
 
-use super::compression::Compressor;
-use super::encryption::{Encrypter, Identities};
 use rustchat_admin_api::progress::Progress;
+use rustchat_backup::WithConfiguration;
 use rustchat_chat::text::units::size_in_words;
+use rustchat_cli_core::backup_file::{Compressor, Encrypter, Identities};
+use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::console::progress::Meter;
 use rustchat_cli_core::machine::archive::{already_exists, failed};
 use rustchat_cli_core::machine::reserve::Reserve;
@@ -21,6 +22,7 @@ const SYNC_BYTES: usize = 1024 * 1024;
 pub(super) struct BackupFile {
     part: PathBuf,
     file: File,
+    configuration: Option<WithConfiguration>,
     /// Comes before the encrypter, because encrypted data cannot be compressed.
     compressor: Option<Compressor>,
     /// Writes to `file`, if the backup has recipients.
@@ -53,6 +55,7 @@ impl BackupFile {
         let mut target = Self {
             part,
             file,
+            configuration: None,
             compressor,
             encrypter: None,
             meter: None,
@@ -72,7 +75,19 @@ impl BackupFile {
         &self.part
     }
 
-    pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+    /// Lets the backup carry a server's configuration. Call this before the first write.
+    pub(super) fn add_configuration(&mut self, configuration: Vec<u8>) {
+        let size = size_in_words(configuration.len() as u64);
+        self.configuration = WithConfiguration::new(configuration);
+        if self.configuration.is_none() {
+            warn(&format!("the server's configuration is too large for the backup: it has {size}"));
+        }
+    }
+
+    pub(super) fn write(&mut self, mut bytes: &[u8]) -> Result<(), Failure> {
+        if let Some(configuration) = &mut self.configuration {
+            bytes = configuration.pass(bytes)?;
+        }
         match self.compressor.as_mut().map(|compressor| compressor.compress(bytes)) {
             Some(compressed) => self.store(&compressed?)?,
             None => self.store(bytes)?,
@@ -100,6 +115,9 @@ impl BackupFile {
 
     /// Completes the temporary file. Returns the key with which it can be read.
     pub(super) fn finish(&mut self) -> Result<Identities, Failure> {
+        if let Some(configuration) = self.configuration.take() {
+            self.write(&configuration.finish()?)?;
+        }
         if let Some(compressor) = self.compressor.take() {
             self.store(&compressor.finish()?)?;
         }

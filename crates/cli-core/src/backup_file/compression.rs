@@ -10,10 +10,10 @@ const LEVEL: i32 = 3;
 const MAX_WINDOW_LOG: u32 = 27;
 
 /// Compresses a stream piece by piece.
-pub(super) struct Compressor(write::Encoder<'static, Vec<u8>>);
+pub struct Compressor(write::Encoder<'static, Vec<u8>>);
 
 impl Compressor {
-    pub(super) fn new() -> io::Result<Self> {
+    pub fn new() -> io::Result<Self> {
         let mut encoder = write::Encoder::new(Vec::new(), LEVEL)?;
         // For `zstd --test`. A backup has checksums of its own.
         encoder.include_checksum(true)?;
@@ -21,13 +21,13 @@ impl Compressor {
     }
 
     /// Returns the output that is ready, which may be none.
-    pub(super) fn compress(&mut self, bytes: &[u8]) -> io::Result<Vec<u8>> {
+    pub fn compress(&mut self, bytes: &[u8]) -> io::Result<Vec<u8>> {
         self.0.write_all(bytes)?;
         Ok(std::mem::take(self.0.get_mut()))
     }
 
     /// Returns the rest of the output.
-    pub(super) fn finish(self) -> io::Result<Vec<u8>> {
+    pub fn finish(self) -> io::Result<Vec<u8>> {
         self.0.finish()
     }
 }

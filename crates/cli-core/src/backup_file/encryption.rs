@@ -2,9 +2,9 @@
 
 #![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
 
+use crate::outcome::{Failure, Kind};
 use age::stream::StreamWriter;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
-use rustchat_cli_core::outcome::{Failure, Kind};
 use std::fs::File;
 use std::io::{self, BufRead, Read, Write};
 use std::path::{Path, PathBuf};
@@ -12,10 +12,10 @@ use std::sync::Arc;
 
 /// The private keys that decrypt a backup. `age` calls them identities.
 #[derive(Clone, Default)]
-pub(super) struct Identities(Vec<Arc<dyn Identity + Send + Sync>>);
+pub struct Identities(Vec<Arc<dyn Identity + Send + Sync>>);
 
 impl Identities {
-    pub(super) fn read(files: &[PathBuf]) -> Result<Self, Failure> {
+    pub fn read(files: &[PathBuf]) -> Result<Self, Failure> {
         let mut all = Vec::new();
         for file in files {
             all.extend(read_identities(file)?.into_iter().map(Arc::from));
@@ -73,7 +73,7 @@ fn failure(error: DecryptError) -> Failure {
 }
 
 /// Encrypts what is written to a file.
-pub(super) struct Encrypter {
+pub struct Encrypter {
     writer: StreamWriter<File>,
     /// A further recipient's key, which exists only in this process: with it, the file is verified
     /// although the private keys of the others are not on this machine.
@@ -81,7 +81,7 @@ pub(super) struct Encrypter {
 }
 
 impl Encrypter {
-    pub(super) fn new(recipients: &[String], file: File) -> Result<Self, Failure> {
+    pub fn new(recipients: &[String], file: File) -> Result<Self, Failure> {
         let mut all =
             recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
         // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
@@ -100,12 +100,12 @@ impl Encrypter {
         Ok(Self { writer: encryptor.wrap_output(file)?, own })
     }
 
-    pub(super) fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.writer.write_all(bytes)
     }
 
     /// Returns a key that decrypts the file.
-    pub(super) fn finish(self) -> io::Result<Identities> {
+    pub fn finish(self) -> io::Result<Identities> {
         self.writer.finish()?;
         Ok(Identities(vec![self.own]))
     }

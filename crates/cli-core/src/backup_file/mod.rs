@@ -1,22 +1,33 @@
-//! Opens and checks a backup file, with errors that name it.
+//! Opens and checks a backup file, which may be compressed and encrypted. Errors name the file.
 
-use super::compression::decompress;
-use super::encryption::Identities;
+mod compression;
+mod encryption;
+
+pub use compression::Compressor;
+pub use encryption::{Encrypter, Identities};
+
+use crate::console::progress::Meter;
+use crate::outcome::Failure;
+use compression::decompress;
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::{BackupError, Checked, check};
-use rustchat_cli_core::console::progress::Meter;
-use rustchat_cli_core::outcome::Failure;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The first bytes of an encrypted file, and of one that `age --armor` wrote.
 const ENCRYPTED: &[u8] = b"age-encryption.org/";
 const ARMORED: &[u8] = b"-----BEGIN AGE ENCRYPTED FILE-----";
 
-/// Opens a file, and decrypts and decompresses it as needed while it is read. Until the reader is
-/// dropped, the terminal shows `activity` and how much has been read.
-pub(super) fn open(
+/// Opens a file, and decrypts and decompresses it as needed while it is read. `identities` are
+/// files with private keys.
+pub fn open(file: &Path, identities: &[PathBuf]) -> Result<Box<dyn Read + Send>, Failure> {
+    open_with(file, &Identities::read(identities)?, "reading")
+}
+
+/// Like [`open`]. Until the reader is dropped, the terminal shows `activity` and how much has been
+/// read.
+pub fn open_with(
     file: &Path,
     identities: &Identities,
     activity: &str,
@@ -52,21 +63,22 @@ impl Read for Metered {
 }
 
 /// A backup file that has passed the check.
-pub(super) struct Verified {
+pub struct Verified {
     pub checked: Checked,
     /// The size without compression, from which the space for a restore is estimated.
     pub bytes: u64,
 }
 
 /// Reads a whole backup and checks it.
-pub(super) fn verify(file: &Path, identities: &Identities) -> Result<Verified, Failure> {
+pub fn verify(file: &Path, identities: &Identities) -> Result<Verified, Failure> {
     // The limit only counts the bytes.
-    let mut from = open(file, identities, "verifying")?.take(u64::MAX);
+    let mut from = open_with(file, identities, "verifying")?.take(u64::MAX);
     let checked = check(&mut from).map_err(|why| about(file, why))?;
     Ok(Verified { checked, bytes: u64::MAX - from.limit() })
 }
 
-pub(super) fn about(file: &Path, error: impl Into<Failure>) -> Failure {
+/// Adds the name of the file to an error.
+pub fn about(file: &Path, error: impl Into<Failure>) -> Failure {
     let failure = error.into();
     Failure { kind: failure.kind, error: failure.error.context(file.display().to_string()) }
 }
