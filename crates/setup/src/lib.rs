@@ -4,6 +4,7 @@
 mod add;
 mod agent;
 pub mod args;
+pub mod configuration;
 mod create;
 mod directory;
 mod files;

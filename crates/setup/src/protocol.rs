@@ -2,7 +2,6 @@
 //! ends are of one version, so these types may change.
 
 use super::files::HostFiles;
-use super::values::Values;
 use rustchat_chat::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -31,7 +30,7 @@ pub(crate) enum Request {
     Probe(Vec<Probe>),
     /// Answers with [`ClusterView`].
     Survey,
-    /// Answers with [`Installation`].
+    /// Answers with [`crate::configuration::Installation`].
     Export,
     /// Installs the program that the agent runs, with the service's user and units.
     InstallProgram,
@@ -136,19 +135,4 @@ impl ClusterView {
     pub(crate) fn is_ready(&self, node_id: NodeId) -> bool {
         self.server(node_id).is_some_and(|server| server.obstacles.is_empty())
     }
-}
-
-/// The configuration of an installed server, without its keys.
-#[derive(Clone, Default, Deserialize, Serialize)]
-pub(crate) struct Installation {
-    pub node_id: NodeId,
-    pub host: String,
-    /// The text of `nodes.conf`.
-    pub nodes: String,
-    pub settings: Values,
-    /// Certificates, credentials, and changes of the units.
-    pub files: HostFiles,
-    /// The URL of its database, with the secrets.
-    pub database: Option<String>,
-    pub has_backup_timer: bool,
 }

@@ -2,15 +2,17 @@
 //! standard input, so nothing goes on after the administrator's command has been interrupted.
 
 mod disk;
-mod export;
 mod service;
 mod survey;
 
+use super::configuration::Installation;
+use super::files::BACKUP_TIMER;
 use super::protocol::{Request, VERSION};
 use super::{install, probe};
 use rustchat_cli_core::connection::ssh::ANSWER;
 use rustchat_cli_core::console::output::output;
-use rustchat_cli_core::machine::installed::CONFIG_DIR;
+use rustchat_cli_core::machine::effective_config::Effective;
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, sources};
 use rustchat_cli_core::machine::service_user;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_os::clock::now_ms;
@@ -50,7 +52,7 @@ async fn execute(
         Request::HasData(dir) => return answer(disk::has_data(&dir)),
         Request::Probe(probes) => return answer(probe::failures(&probes).await),
         Request::Survey => return answer(survey::run().await?),
-        Request::Export => return answer(export::run().await?),
+        Request::Export => return answer(export().await?),
         Request::Listen { host, port, greeting } => {
             let listener = probe::listen(&host, port).await.map_err(Failure::config)?;
             listeners.spawn(probe::greet_all(listener, greeting));
@@ -73,6 +75,15 @@ async fn execute(
         Request::CheckService => service::check().await?,
     }
     Ok(Value::Null)
+}
+
+async fn export() -> Result<Installation, Failure> {
+    // A database that only the unit names would be copied with it, and then have two servers.
+    if let Ok(effective) = Effective::load(&sources(None)) {
+        effective.compare_store()?;
+    }
+    let timer = service::output_of("systemctl", ["is-enabled", BACKUP_TIMER]).await;
+    Ok(Installation { has_backup_timer: timer.is_ok(), ..Installation::read()? })
 }
 
 fn answer(value: impl Serialize) -> Result<Value, Failure> {

@@ -1,7 +1,7 @@
 //! Derives the configuration of a new server from those of the others. Does no I/O.
 
+use crate::configuration::Installation;
 use crate::files::{HostFile, HostFiles, NODES, SETTINGS};
-use crate::protocol::Installation;
 use crate::values::{Values, quoted};
 use rustchat_cli_core::config::{Node, StoreUrl};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
