@@ -3,7 +3,7 @@
 
 use super::{File, files, none, read};
 use crate::harness::{ends, program, texts};
-use rustchat::config::settings::{KEYS, variable};
+use rustchat::config::settings::{Applies, DECLARATIONS, KEYS, variable};
 use rustchat_chat::ids::Format;
 use rustchat_chat::text::units;
 use serde_json::Value;
@@ -38,6 +38,15 @@ fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
 
 fn string_literals(code: &str) -> BTreeSet<&str> {
     code.split('"').skip(1).step_by(2).collect()
+}
+
+#[test]
+fn the_settings_that_a_reload_applies_are_listed() {
+    let page = read("docs/reference/settings.md");
+    let listed = between(&page, "A reload applies", "reopens the log file").unwrap();
+    let applied = DECLARATIONS.iter().filter(|setting| setting.applies == Applies::Reload);
+    let applied: BTreeSet<_> = applied.map(|setting| setting.key).collect();
+    assert_eq!(listed.split('`').skip(1).step_by(2).collect::<BTreeSet<_>>(), applied);
 }
 
 #[test]

@@ -4,14 +4,12 @@
 use super::installed::given_or_here;
 use super::last_store::Server;
 use crate::config::dirs::{keys_beside, keys_of_data};
-use crate::config::secrets::HIDDEN;
-use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
+pub use crate::config::settings::SettingRow;
+use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::outcome::Failure;
-use rustchat_chat::text::units;
 use rustchat_net::https::Proxy;
 use rustchat_net::listener::loopback_for;
-use rustchat_net::push::Hosts;
 use rustchat_net::tls;
 use rustchat_server::push::PushConfig;
 use rustchat_server::web::{Page, WebConfig};
@@ -38,20 +36,6 @@ pub struct Effective {
     pub data: Given<PathBuf>,
     pub store: Given<StoreUrl>,
     pub keys: Given<PathBuf>,
-}
-
-/// One setting, as text.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SettingRow {
-    /// Key as in the configuration file.
-    pub key: String,
-    /// Value without secrets.
-    pub shown: String,
-    /// Full value, secrets included: to compare, never to show.
-    pub whole: String,
-    /// A duration in words.
-    pub words: Option<String>,
-    pub origin: Origin,
 }
 
 impl Effective {
@@ -81,96 +65,21 @@ impl Effective {
         resolve(settings, file, nodes)
     }
 
-    /// All settings, in the order of the documentation.
+    /// All settings, with the defaults that depend on the machine, the cluster or other settings.
     pub fn rows(&self) -> Vec<SettingRow> {
-        let settings = &self.settings;
-        let mut rows = Vec::new();
-        let mut row = |key: &str, shown: String, origin: &Origin| {
-            rows.push(SettingRow {
-                key: key.to_owned(),
-                whole: shown.clone(),
-                shown,
-                words: None,
-                origin: origin.clone(),
-            });
-        };
-        let path = |given: Option<&Given<PathBuf>>| {
-            given.map_or("none".to_owned(), |given| given.value.display().to_string())
-        };
-        let origin = |given: Option<&Given<PathBuf>>| {
-            given.map_or(Origin::Default, |given| given.origin.clone())
-        };
-        let node_id = settings.node.as_ref().map_or(&Origin::Default, |node| &node.origin);
-        let address = or_off::<SocketAddr>;
-        let log = &settings.log;
-        row("node", self.own.node_id.to_string(), node_id);
-        row("nodes", path(self.file.as_ref()), &origin(self.file.as_ref()));
-        row("data", path(Some(&self.data)), &self.data.origin);
-        row("store", self.store.value.to_string(), &self.store.origin);
-        row("keys", path(Some(&self.keys)), &self.keys.origin);
-        let plain = &settings.insecure_plain;
-        row("insecure_plain", plain.value.to_string(), &plain.origin);
-        row("admin", address(self.admin.value), &self.admin.origin);
-        row("irc", address(settings.irc.value), &settings.irc.origin);
-        let irc_name = self.irc_name();
-        row("irc_name", irc_name.value, &irc_name.origin);
-        let hooks =
-            if settings.hooks.origin == Origin::Default { &settings.web } else { &settings.hooks };
-        row("hooks", address(hooks.value), &settings.hooks.origin);
-        row("web", address(settings.web.value), &settings.web.origin);
-        row("web_urls", list(&settings.web_urls.value), &settings.web_urls.origin);
-        row("web_proxies", list(&settings.web_proxies.value), &settings.web_proxies.origin);
-        row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
-        row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
-        let Settings { acme, acme_email, https_roots, https_proxy, .. } = settings;
-        row("acme", or_off(acme.value.as_ref()), &acme.origin);
-        row("acme_email", list(acme_email.value.as_slice()), &acme_email.origin);
-        row("https_roots", path(https_roots.as_ref()), &origin(https_roots.as_ref()));
-        row("https_proxy", or_off(https_proxy.value.as_ref()), &https_proxy.origin);
-        push_rows(&settings.push, &mut row);
-        row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
-        row("links", list(&settings.links.value), &settings.links.origin);
-        let trust_new = &settings.trust_new_links;
-        row("trust_new_links", trust_new.value.to_string(), &trust_new.origin);
-        let preferred = &settings.preferred_leader;
-        row("preferred_leader", preferred.value.to_string(), &preferred.origin);
-        let grace = &settings.shutdown_grace;
-        row("shutdown_grace", units::show_duration(grace.value), &grace.origin);
-        let bytes = &settings.snapshot_log_bytes;
-        row("snapshot_log_bytes", units::show_size(bytes.value), &bytes.origin);
-        let Settings { capacity, copies, repair_after, move_rate, file_rate, .. } = settings;
-        row("capacity", capacity.value.to_string(), &capacity.origin);
-        row("copies", copies.value.to_string(), &copies.origin);
-        row("repair_after", units::show_duration(repair_after.value), &repair_after.origin);
-        row("move_rate", units::show_size(move_rate.value) + "/s", &move_rate.origin);
-        row("file_rate", units::show_size(file_rate.value) + "/s", &file_rate.origin);
-        row("log.level", log.level.value.clone(), &log.level.origin);
-        row("log.format", log.format.value.name().to_owned(), &log.format.origin);
-        row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));
-        row("log.keep", log.keep.value.to_string(), &log.keep.origin);
-        // Newer settings come last, so that the others keep their lines.
-        row("no_proxy", list(settings.no_proxy.value.entries()), &settings.no_proxy.origin);
-        let unlimited = &settings.push.unlimited;
-        row("push_unlimited", list(&unlimited.value.entries()), &unlimited.origin);
-        let backup = &settings.backup;
-        let public = backup.recipients.value.iter();
-        let public = public.map(|key| if key.starts_with("age1") { key } else { HIDDEN });
-        row("backup_recipients", list(&Vec::from_iter(public)), &backup.recipients.origin);
-        row("backup_compress", backup.compress.value.to_string(), &backup.compress.origin);
-        row("backup_copy", or_off(backup.copy.value.as_ref().map(|_| HIDDEN)), &backup.copy.origin);
-        for row in &mut rows {
-            match (row.key.as_str(), &self.store.value) {
-                ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
-                ("https_proxy", _) => {
-                    row.whole.extend(https_proxy.value.as_ref().and_then(Proxy::authorization))
-                }
-                ("backup_copy", _) => row.whole.extend(backup.copy.value.clone()),
-                ("shutdown_grace", _) => row.words = Some(units::in_words(grace.value)),
-                ("repair_after", _) => row.words = Some(units::in_words(repair_after.value)),
-                _ => {}
-            }
+        let mut settings = self.settings.clone();
+        let origin = settings.node.map_or(Origin::Default, |node| node.origin);
+        settings.node = Some(Given { value: self.own.node_id, origin });
+        settings.nodes = self.file.clone();
+        settings.data = Some(self.data.clone());
+        settings.store = Some(self.store.clone());
+        settings.keys = Some(self.keys.clone());
+        settings.admin = Some(self.admin.clone());
+        settings.irc_name = Some(self.irc_name());
+        if settings.hooks.origin == Origin::Default {
+            settings.hooks.value = settings.web.value;
         }
-        rows
+        settings.rows()
     }
 
     /// See [`Server::compare`].
@@ -309,27 +218,6 @@ impl Effective {
         }
         rows
     }
-}
-
-fn push_rows(push: &PushSettings, mut row: impl FnMut(&str, String, &Origin)) {
-    let PushSettings { is_on, hosts, unlimited: _, contact, delay, urgent_interval } = push;
-    // The whole list would push the origins of all settings off the screen.
-    let is_usual = hosts.value == Hosts::default();
-    let listed = if is_usual { "default".to_owned() } else { list(&hosts.value.entries()) };
-    row("push", is_on.value.to_string(), &is_on.origin);
-    row("push_hosts", listed, &hosts.origin);
-    row("push_contact", contact.value.to_string(), &contact.origin);
-    row("push_delay", units::show_duration(delay.value), &delay.origin);
-    row("urgent_interval", units::show_duration(urgent_interval.value), &urgent_interval.origin);
-}
-
-fn or_off<T: ToString>(value: Option<T>) -> String {
-    value.map_or("off".to_owned(), |value| value.to_string())
-}
-
-fn list(items: &[impl ToString]) -> String {
-    let items: Vec<_> = items.iter().map(ToString::to_string).collect();
-    if items.is_empty() { "none".to_owned() } else { items.join(",") }
 }
 
 fn resolve(

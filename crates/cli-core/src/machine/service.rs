@@ -64,7 +64,7 @@ pub fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
     let Some(user) = user() else { return Ok(()) };
     let is_other_data =
         |dir: &Path| !absolute(dir).starts_with(STATE_DIR) && !is_within_own(&user, dir);
-    if settings.data.as_deref().map(Path::new).is_some_and(is_other_data) {
+    if settings.value("data").map(Path::new).is_some_and(is_other_data) {
         return Ok(());
     }
     let nodes = sources.nodes().map(|given| given.value);

@@ -3,11 +3,9 @@
 
 use crate::telemetry::Log;
 use rustchat_cli_core::config::ConfigError;
+use rustchat_cli_core::config::settings::Applies;
 use rustchat_cli_core::machine::effective_config::{Effective, SettingRow};
 use std::collections::BTreeMap;
-
-/// The settings that a running server can apply. All others need a restart.
-const LIVE: [&str; 5] = ["log.level", "capacity", "copies", "repair_after", "move_rate"];
 
 /// A setting that differs from what the server runs with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,13 +14,14 @@ struct SettingChange {
     /// Old value. Neither this nor `to` contains secrets.
     from: String,
     to: String,
+    applies: Applies,
 }
 
 /// Logs all changes, applies those that need no restart, and names the others. `running` is the
 /// configuration in use, and is updated.
 pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigError>>, log: &Log) {
     log.reopen();
-    let new = match read {
+    let mut new = match read {
         Ok(new) => new,
         Err(errors) => {
             for why in errors {
@@ -33,23 +32,23 @@ pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigE
     };
     let mut restart = Vec::new();
     let changes = changes(running, &new);
-    for SettingChange { key, from, to } in &changes {
-        if LIVE.contains(&key.as_str()) {
-            tracing::info!(key, from, to, "setting changed and applied");
-        } else {
-            tracing::warn!(key, from, to, "setting changed, takes effect after a restart");
-            restart.push(key.as_str());
+    for SettingChange { key, from, to, applies } in &changes {
+        match applies {
+            Applies::Reload => tracing::info!(key, from, to, "setting changed and applied"),
+            Applies::NextBackup => {
+                tracing::info!(key, from, to, "setting changed, takes effect with the next backup");
+            }
+            Applies::Restart => {
+                tracing::warn!(key, from, to, "setting changed, takes effect after a restart");
+                restart.push(key.as_str());
+            }
         }
     }
     if let Err(why) = log.set_level(&new.settings.log.level.value) {
         tracing::error!(why, "cannot change the log level");
-    } else {
-        running.settings.log.level = new.settings.log.level;
+        new.settings.log.level.clone_from(&running.settings.log.level);
     }
-    running.settings.capacity = new.settings.capacity;
-    running.settings.copies = new.settings.copies;
-    running.settings.repair_after = new.settings.repair_after;
-    running.settings.move_rate = new.settings.move_rate;
+    running.settings.reload(&new.settings);
     for warning in &new.settings.warnings {
         tracing::warn!("{warning}");
     }
@@ -61,10 +60,9 @@ pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigE
 fn changes(old: &Effective, new: &Effective) -> Vec<SettingChange> {
     let settings = old.rows().into_iter().zip(new.rows());
     let settings = settings.filter(|(a, b)| a.whole != b.whole);
-    let settings =
-        settings.map(|(SettingRow { key, shown: from, .. }, SettingRow { shown: to, .. })| {
-            SettingChange { key, from, to }
-        });
+    let settings = settings.map(|(old, SettingRow { key, shown: to, applies, .. })| {
+        SettingChange { key, from: old.shown, to, applies }
+    });
     let mut changes: Vec<_> = settings.collect();
     let before: BTreeMap<_, _> = old.nodes_rows().into_iter().collect();
     let after: BTreeMap<_, _> = new.nodes_rows().into_iter().collect();
@@ -78,7 +76,8 @@ fn changes(old: &Effective, new: &Effective) -> Vec<SettingChange> {
         let from = of(&before);
         let to = of(&after);
         if from != to {
-            changes.push(SettingChange { key: format!("nodes.conf: {key}"), from, to });
+            let key = format!("nodes.conf: {key}");
+            changes.push(SettingChange { key, from, to, applies: Applies::Restart });
         }
     }
     changes
@@ -120,5 +119,20 @@ mod tests {
         assert!(!keys.contains(&"nodes.conf: node 1 host"), "{keys:?}");
         let shown = format!("{all:?}");
         assert!(!shown.contains("first") && !shown.contains("second"), "{shown}");
+    }
+
+    #[test]
+    fn after_a_reload_only_the_changes_that_need_a_restart_remain() {
+        let dir = tempfile::tempdir().unwrap();
+        let nodes = include_str!("../../../../nodes.conf");
+        let mut running = load(dir.path(), "backup_copy = 'PASSWORD=first copy'", nodes);
+        let own = "audit_days = 1\ncopies = 2\nbackup_copy = 'PASSWORD=second copy'";
+        let new = load(dir.path(), own, nodes);
+        let all = changes(&running, &new);
+        let applies = Vec::from_iter(all.iter().map(|change| change.applies));
+        assert_eq!(applies, [Applies::Restart, Applies::Reload, Applies::NextBackup]);
+        assert!(!format!("{all:?}").contains("PASSWORD"), "{all:?}");
+        running.settings.reload(&new.settings);
+        assert_eq!(changes(&running, &new), all[..1]);
     }
 }

@@ -1,74 +1,16 @@
 //! Collects the settings as text from the file, the environment and flags. Each source overrides
 //! the one before.
 
+use super::declaration::Declaration;
 use super::sources::{FILE_VARIABLE, Sources};
 use crate::config::chat_settings;
 use crate::config::error::{ConfigError, Given, Origin};
 use crate::config::toml_table::{Source, Table, nearest};
-use crate::config::values::{Kind, flag, names, switch, values, variable};
+use crate::config::values::{Kind, flag, names, values, variable};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
-/// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 45] = [
-    ("node", Kind::Number),
-    ("nodes", Kind::Text),
-    ("data", Kind::Text),
-    ("store", Kind::Text),
-    ("store_file", Kind::Text),
-    ("keys", Kind::Text),
-    ("insecure_plain", Kind::Switch),
-    ("admin", Kind::Text),
-    ("irc", Kind::Text),
-    ("irc_name", Kind::Text),
-    ("hooks", Kind::Text),
-    ("web", Kind::Text),
-    ("web_urls", Kind::List),
-    ("web_proxies", Kind::List),
-    ("tls_cert", Kind::Text),
-    ("tls_key", Kind::Text),
-    ("acme", Kind::Text),
-    ("acme_email", Kind::Text),
-    ("https_roots", Kind::Text),
-    ("https_proxy", Kind::Text),
-    ("no_proxy", Kind::List),
-    ("push", Kind::Switch),
-    ("push_hosts", Kind::List),
-    ("push_unlimited", Kind::List),
-    ("push_contact", Kind::Text),
-    ("push_delay", Kind::Amount),
-    ("urgent_interval", Kind::Amount),
-    ("audit_days", Kind::Amount),
-    ("links", Kind::List),
-    ("trust_new_links", Kind::Switch),
-    ("preferred_leader", Kind::Switch),
-    ("shutdown_grace", Kind::Amount),
-    ("snapshot_log_bytes", Kind::Amount),
-    ("capacity", Kind::Number),
-    ("copies", Kind::Number),
-    ("repair_after", Kind::Amount),
-    ("move_rate", Kind::Amount),
-    ("file_rate", Kind::Amount),
-    ("backup_recipients", Kind::List),
-    ("backup_compress", Kind::Switch),
-    ("backup_copy", Kind::Text),
-    ("log.level", Kind::Text),
-    ("log.format", Kind::Text),
-    ("log.dir", Kind::Text),
-    ("log.keep", Kind::Amount),
-];
-pub const KEYS: [&str; TABLE.len()] = {
-    let mut keys = [""; TABLE.len()];
-    let mut at = 0;
-    while at < keys.len() {
-        keys[at] = TABLE[at].0;
-        at += 1;
-    }
-    keys
-};
-/// Another variable for `log.level`, which all commands read.
-const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
 /// Variables that other commands read, and that must not cause a warning.
 const OTHER_VARIABLES: [&str; 8] = [
     FILE_VARIABLE,
@@ -91,8 +33,9 @@ struct Raw {
 }
 
 /// The values in effect, and the errors found so far.
-#[derive(Default)]
-pub(super) struct Layers {
+pub(super) struct Layers<'a> {
+    pub sources: &'a Sources,
+    settings: &'static [Declaration],
     raw: BTreeMap<&'static str, Raw>,
     /// Directory of the configuration file. Relative paths in the file start here.
     base: PathBuf,
@@ -100,31 +43,37 @@ pub(super) struct Layers {
     pub errors: Vec<ConfigError>,
 }
 
-impl Layers {
+impl<'a> Layers<'a> {
     /// Reads all sources. Errors are collected in `errors`.
-    pub(super) fn gather(sources: &Sources) -> Self {
-        let mut layers = Self::default();
+    pub(super) fn gather(sources: &'a Sources, settings: &'static [Declaration]) -> Self {
+        let mut layers = Self {
+            sources,
+            settings,
+            raw: BTreeMap::new(),
+            base: PathBuf::new(),
+            errors: Vec::new(),
+        };
         if let Some(file) = sources.file() {
             layers.base = file.parent().map(Path::to_path_buf).unwrap_or_default();
             layers.file(&file);
         }
-        for key in KEYS {
-            let mut names = vec![variable(key)];
-            if key == "log.level" {
-                names.push(LOG_VARIABLE.to_owned());
-            }
-            let found = names.into_iter().find_map(|name| {
+        for setting in settings {
+            let found = variables(setting).find_map(|name| {
                 let text = sources.variable(&name)?.to_owned();
                 Some((name, text))
             });
             if let Some((name, text)) = found {
-                layers.set(key, text, Origin::Variable(name), 2);
+                layers.set(setting.key, text, Origin::Variable(name), 2);
             }
         }
         for (key, text) in &sources.flags {
             layers.set(key, text.clone(), Origin::Flag(flag(key)), 3);
         }
         layers
+    }
+
+    fn kinds(&self) -> Vec<(&'static str, Kind)> {
+        self.settings.iter().map(|setting| (setting.key, setting.kind)).collect()
     }
 
     fn set(&mut self, key: &'static str, text: String, origin: Origin, rank: u8) {
@@ -153,7 +102,7 @@ impl Layers {
             Err(why) => return self.errors.push(why),
         };
         // The files that earlier releases have generated end with this table.
-        self.errors.extend(source.lift(root.get_mut(), "log", &names(&TABLE, "")));
+        self.errors.extend(source.lift(root.get_mut(), "log", &names(&self.kinds(), "")));
         let root = Table { source, title: "the configuration", entries: root.get_ref(), at: 0 };
         self.table(&root, "");
         match root.get("log") {
@@ -170,12 +119,13 @@ impl Layers {
 
     /// Reads the keys of a table. `prefix` is its name with a dot, or empty for the top level.
     fn table(&mut self, table: &Table<'_>, prefix: &str) {
-        let mut allowed = names(&TABLE, prefix);
+        let kinds = self.kinds();
+        let mut allowed = names(&kinds, prefix);
         if prefix.is_empty() {
             allowed.push("log");
         }
         self.errors.extend(table.unknown(&allowed, &["log"]));
-        for (key, given) in values(table, prefix, &TABLE, &mut self.errors) {
+        for (key, given) in values(table, prefix, &kinds, &mut self.errors) {
             self.set(key, given.value, given.origin, 1);
         }
     }
@@ -192,7 +142,8 @@ impl Layers {
         self.errors.push(complaint);
     }
 
-    /// The value of a key, parsed by `parse`; `None` if it is unset or invalid. Records errors.
+    /// The value of a key, parsed by `parse`; `None` if it is unset or invalid. Records an
+    /// error once, even if the key is read again.
     pub(super) fn take<T>(
         &mut self,
         key: &str,
@@ -207,7 +158,9 @@ impl Layers {
             Ok(value) => Some(Given { value, origin: raw.origin.clone() }),
             Err(why) => {
                 let complaint = raw.origin.error(format!("{key}: {why}"));
-                self.errors.push(complaint);
+                if !self.errors.contains(&complaint) {
+                    self.errors.push(complaint);
+                }
                 None
             }
         }
@@ -236,13 +189,12 @@ impl Layers {
 
     /// Warnings about unknown variables with our prefix. They are not errors, because container
     /// platforms set `RUSTCHAT_PORT` and similar variables for a service of this name.
-    pub(super) fn misspelled_variables(&self, sources: &Sources) -> Vec<String> {
-        let mut allowed: Vec<String> = KEYS.iter().map(|key| variable(key)).collect();
+    pub(super) fn misspelled_variables(&self) -> Vec<String> {
+        let mut allowed: Vec<String> = self.settings.iter().flat_map(variables).collect();
         allowed.extend(OTHER_VARIABLES.map(str::to_owned));
         allowed.extend(chat_settings::KEYS.map(|(key, _)| variable(key)));
-        allowed.push(LOG_VARIABLE.to_owned());
         let all: Vec<&str> = allowed.iter().map(String::as_str).collect();
-        let ours = sources.environment.iter().map(|(name, _)| name.as_str());
+        let ours = self.sources.environment.iter().map(|(name, _)| name.as_str());
         let ours = ours.filter(|name| {
             name.starts_with("RUSTCHAT_")
                 && !name.starts_with(TEST_VARIABLES)
@@ -256,21 +208,15 @@ impl Layers {
     }
 }
 
+/// The variables of a setting, in the order of precedence.
+fn variables(setting: &Declaration) -> impl Iterator<Item = String> {
+    std::iter::once(variable(setting.key)).chain(setting.shared_variable.map(str::to_owned))
+}
+
 fn near<'k>(name: &str, allowed: &[&'k str]) -> Option<&'k str> {
     // `nearest` compares in lower case.
     let lower: Vec<String> = allowed.iter().map(|name| name.to_lowercase()).collect();
     let all: Vec<&str> = lower.iter().map(String::as_str).collect();
     let found = nearest(name, &all)?;
     allowed.iter().find(|name| name.to_lowercase() == found).copied()
-}
-
-/// The text of a flag as a value for the file.
-pub fn typed(key: &str, text: &str) -> Result<toml::Value, String> {
-    match TABLE.iter().find(|(name, _)| *name == key).map(|(_, kind)| kind) {
-        None => Err(format!("unknown key {key:?}; `rustchat config show` lists them")),
-        Some(Kind::Number) => text.parse::<u32>().map(Into::into).map_err(|why| why.to_string()),
-        Some(Kind::Switch) => switch(text).map(Into::into),
-        Some(Kind::Text | Kind::Amount) => Ok(text.into()),
-        Some(Kind::List) => Ok(text.split_terminator(',').collect::<Vec<_>>().into()),
-    }
 }

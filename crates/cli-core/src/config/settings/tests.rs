@@ -1,7 +1,9 @@
 //! Precedence of the sources, error messages, and that secrets never appear in them.
 
 use super::*;
+use crate::config::StoreUrl;
 use std::io::Write;
+use std::path::Path;
 use tempfile::NamedTempFile;
 
 fn file(text: &str) -> NamedTempFile {
@@ -21,119 +23,48 @@ fn complaints(sources: &Sources) -> Vec<String> {
     sources.load().unwrap_err().iter().map(ToString::to_string).collect()
 }
 
-/// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 45] = [
+/// For each syntax, different valid values in the file, the environment and a flag.
+const VALUES: [(&str, [&str; 3]); 30] = [
     ("node", ["1", "2", "3"]),
-    ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
     ("store", ["\"mongodb://a\"", "mongodb://b", "mongodb://c"]),
-    ("store_file", ["", "", ""]),
-    ("keys", ["\"/a\"", "/b", "/c"]),
     ("insecure_plain", ["true", "false", "true"]),
     ("admin", ["\"127.0.0.1:1\"", "127.0.0.1:2", "off"]),
     ("irc", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
     ("irc_name", ["\"a.example\"", "b.example", "c.example"]),
-    ("hooks", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
-    ("web", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
     ("web_urls", ["[\"https://a\", \"https://b:2\"]", "https://b", "https://c,http://localhost"]),
     ("web_proxies", ["[\"10.0.0.0/8\", \"::1/128\"]", "10.0.0.2/32", "fd00::/8,10.0.0.3/32"]),
-    ("tls_cert", ["", "", ""]),
-    ("tls_key", ["", "", ""]),
-    ("acme", ["", "", ""]),
     ("acme_email", ["\"a@x\"", "b@x", "c@x"]),
-    ("https_roots", ["\"/a\"", "/b", "/c"]),
     ("https_proxy", ["\"http://a:1\"", "http://b:2", "http://[::1]:3"]),
     ("no_proxy", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
-    ("push", ["true", "false", "true"]),
     ("push_hosts", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
     ("push_unlimited", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
     ("push_contact", ["\"mailto:a@a.org\"", "mailto:b@b.org", "https://c.org/it"]),
     ("push_delay", ["\"1s\"", "2m", "300ms"]),
-    ("urgent_interval", ["\"1s\"", "3m", "1h"]),
     ("audit_days", ["1", "2", "3"]),
     ("links", ["[\"a:1\", \"b.c:2\"]", "b:2", "c:3,d:4"]),
-    ("trust_new_links", ["true", "false", "true"]),
-    ("preferred_leader", ["true", "false", "true"]),
     ("shutdown_grace", ["\"1s\"", "2m", "3h"]),
     ("snapshot_log_bytes", ["\"1MiB\"", "2KiB", "3"]),
     ("capacity", ["4", "0", "1000"]),
     ("copies", ["1", "2", "9"]),
     ("repair_after", ["\"1s\"", "2m", "3h"]),
     ("move_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
-    ("file_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
     ("backup_recipients", ["[\"age1a\", \"age1b\"]", "age1b", "age1c,age1d"]),
     ("backup_compress", ["true", "false", "true"]),
     ("backup_copy", ["\"a,b\"", "cp 'b', c", "c"]),
     ("log.level", ["\"warn\"", "debug", "rustchat=trace"]),
     ("log.format", ["\"text\"", "json", "auto"]),
-    ("log.dir", ["\"/a\"", "/b", "/c"]),
     ("log.keep", ["1", "2", "3"]),
 ];
 
 fn value(settings: &Settings, key: &str) -> (String, Origin) {
-    fn of<T: Clone>(given: &Given<T>, show: impl Fn(T) -> String) -> (String, Origin) {
-        (show(given.value.clone()), given.origin.clone())
-    }
-    fn joined<T: ToString>(all: Vec<T>) -> String {
-        all.iter().map(T::to_string).collect::<Vec<_>>().join(",")
-    }
-    let path = |given: &Option<Given<PathBuf>>| {
-        of(given.as_ref().unwrap(), |path| path.display().to_string())
-    };
-    let address = |at: Option<SocketAddr>| at.map_or("off".to_owned(), |at| at.to_string());
-    match key {
-        "node" => of(settings.node.as_ref().unwrap(), |n| n.to_string()),
-        "nodes" => path(&settings.nodes),
-        "data" => path(&settings.data),
-        "store" => of(settings.store.as_ref().unwrap(), |url| match url {
-            StoreUrl::Mongo(url) => url,
-            StoreUrl::Embedded => "embedded".to_owned(),
-        }),
-        "keys" => path(&settings.keys),
-        "insecure_plain" => of(&settings.insecure_plain, |on| on.to_string()),
-        "admin" => of(settings.admin.as_ref().unwrap(), address),
-        "irc" => of(&settings.irc, address),
-        "irc_name" => of(settings.irc_name.as_ref().unwrap(), |name| name),
-        "hooks" => of(&settings.hooks, address),
-        "web" => of(&settings.web, address),
-        "web_urls" => of(&settings.web_urls, joined),
-        "web_proxies" => of(&settings.web_proxies, joined),
-        "acme_email" => of(&settings.acme_email, Option::unwrap),
-        "https_roots" => path(&settings.https_roots),
-        "https_proxy" => of(&settings.https_proxy, |proxy| proxy.unwrap().to_string()),
-        "no_proxy" => of(&settings.no_proxy, |hosts| joined(hosts.entries().to_vec())),
-        "push_unlimited" => of(&settings.push.unlimited, |hosts| joined(hosts.entries())),
-        "push" => of(&settings.push.is_on, |on| on.to_string()),
-        "push_hosts" => of(&settings.push.hosts, |hosts| joined(hosts.entries())),
-        "push_contact" => of(&settings.push.contact, |contact| contact.to_string()),
-        "push_delay" => of(&settings.push.delay, units::show_duration),
-        "urgent_interval" => of(&settings.push.urgent_interval, units::show_duration),
-        "audit_days" => of(&settings.audit_days, |days| days.to_string()),
-        "links" => of(&settings.links, joined),
-        "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
-        "preferred_leader" => of(&settings.preferred_leader, |on| on.to_string()),
-        "shutdown_grace" => of(&settings.shutdown_grace, units::show_duration),
-        "snapshot_log_bytes" => of(&settings.snapshot_log_bytes, units::show_size),
-        "capacity" => of(&settings.capacity, |n| n.to_string()),
-        "copies" => of(&settings.copies, |n| n.to_string()),
-        "repair_after" => of(&settings.repair_after, units::show_duration),
-        "file_rate" => of(&settings.file_rate, |rate| units::show_size(rate) + "/s"),
-        "move_rate" => of(&settings.move_rate, |rate| units::show_size(rate) + "/s"),
-        "backup_recipients" => of(&settings.backup.recipients, joined),
-        "backup_compress" => of(&settings.backup.compress, |on| on.to_string()),
-        "backup_copy" => of(&settings.backup.copy, Option::unwrap),
-        "log.level" => of(&settings.log.level, |level| level),
-        "log.format" => of(&settings.log.format, |format| format.name().to_owned()),
-        "log.dir" => path(&settings.log.dir),
-        "log.keep" => of(&settings.log.keep, |keep| keep.to_string()),
-        other => panic!("{other}"),
-    }
+    let row = settings.rows().into_iter().find(|row| row.key == key).unwrap();
+    (row.whole, row.origin)
 }
 
 #[test]
 fn flags_win_over_the_environment_over_the_file_over_the_default() {
-    assert_eq!(VALUES.map(|(key, _)| key), KEYS);
-    for (key, [in_file, in_env, in_flag]) in VALUES.into_iter().filter(|(_, v)| !v[0].is_empty()) {
+    for (key, [in_file, in_env, in_flag]) in VALUES {
         let line = match key.split_once('.') {
             Some((table, name)) => format!("\n[{table}]\n{name} = {in_file}\n"),
             None => format!("\n\n{key} = {in_file}\n"),
@@ -329,5 +260,62 @@ fn push_is_off_by_default_and_no_server_starts_with_settings_that_would_break_it
         ("urgent_interval", "2d"),
     ] {
         assert!(complaints(&sources(vec![(key, wrong.to_owned())]))[0].contains(key), "{wrong}");
+    }
+}
+
+#[test]
+fn every_setting_reads_its_example_from_the_file_and_from_its_variable() {
+    for setting in DECLARATIONS.iter().filter(|setting| setting.is_listed) {
+        let (key, text) = (setting.key, example::value(setting));
+        assert_eq!(check(key, &text), Ok(()), "{key}");
+        // Some settings are valid only together with others, so errors are ignored.
+        let read = |sources: Sources| value(&sources.load_valid().0, key);
+        let (in_file, origin) = read(sources(Some(&file(&example::line(setting))), &[]));
+        assert!(matches!(origin, Origin::Line { line: 1, .. }), "{key}");
+        let (in_variable, origin) = read(sources(None, &[(&variable(key), &text)]));
+        assert_eq!(origin, Origin::Variable(variable(key)));
+        // A path in the file starts at the file's directory.
+        assert!(in_file.ends_with(&in_variable), "{key}: {in_file} is not {in_variable}");
+    }
+}
+
+#[test]
+fn declarations_name_the_files_and_the_secrets() {
+    let keys = |has: fn(&Declaration) -> bool| {
+        Vec::from_iter(KEYS.into_iter().filter(|key| has(declaration(key).unwrap())))
+    };
+    assert_eq!(keys(|it| it.is_file), ["store_file", "tls_cert", "tls_key", "https_roots"]);
+    assert_eq!(keys(|it| it.is_secret), ["store", "https_proxy", "backup_copy"]);
+    assert!(declaration("log").is_none());
+}
+
+#[test]
+fn released_settings_keep_their_lines_in_the_listing() {
+    let released = "node nodes data store keys insecure_plain admin irc irc_name hooks web \
+        web_urls web_proxies tls_cert tls_key acme acme_email https_roots https_proxy push \
+        push_hosts push_contact push_delay urgent_interval audit_days links trust_new_links \
+        preferred_leader shutdown_grace snapshot_log_bytes capacity copies repair_after move_rate \
+        file_rate log.level log.format log.dir log.keep ";
+    let rows = sources(None, &[]).load().unwrap().rows();
+    let keys = Vec::from_iter(rows.into_iter().map(|row| row.key)).join(" ");
+    assert!(keys.starts_with(released), "a new setting needs `since`: {keys}");
+}
+
+#[test]
+fn the_variables_of_backups_accept_any_text_but_the_file_does_not() {
+    let backup = |name, text| sources(None, &[(name, text)]).load().unwrap().backup;
+    for (text, is_on) in [("yes", true), ("zstd", true), ("\u{fffd}", true), ("OFF", false)] {
+        assert_eq!(backup("RUSTCHAT_BACKUP_COMPRESS", text).compress.value, is_on, "{text}");
+    }
+    let env = [("RUSTCHAT_BACKUP_RECIPIENTS", "age1a, age1b AGE-SECRET-KEY-1X")];
+    let settings = sources(None, &env).load().unwrap();
+    assert_eq!(settings.backup.recipients.value, ["age1a", "age1b", "AGE-SECRET-KEY-1X"]);
+    let row = settings.rows().into_iter().find(|row| row.key == "backup_recipients").unwrap();
+    assert_eq!(row.shown, "age1a,age1b,…");
+    let file = file("backup_recipients = ['AGE-SECRET-KEY-1X']");
+    let complaint = &complaints(&sources(Some(&file), &[]))[0];
+    assert!(complaint.contains("age1") && !complaint.contains("SECRET"), "{complaint}");
+    for text in ["off", " "] {
+        assert_eq!(backup("RUSTCHAT_BACKUP_COPY", text).copy.value, None);
     }
 }
