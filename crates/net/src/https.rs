@@ -2,11 +2,13 @@
 //! limits on time and size. Redirects are returned, not followed.
 
 mod proxy;
+mod retry_after;
 #[cfg(test)]
 mod tests;
 mod url;
 
 pub use proxy::{Proxy, ProxyError, ProxyExceptions};
+pub(crate) use retry_after::retry_after;
 
 use self::url::host_port;
 use crate::dial::{DNS_TIMEOUT, connect_any};

@@ -1,5 +1,6 @@
 //! Certificates by ACME, from a real authority on this machine.
 
+mod busy;
 mod dns;
 mod pebble;
 

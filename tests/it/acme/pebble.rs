@@ -26,7 +26,7 @@ pub struct Pebble {
     pub dns: Dns,
     /// The certificate of its own ports.
     pub roots: PathBuf,
-    host: Ipv4Addr,
+    pub host: Ipv4Addr,
     log: PathBuf,
     _process: Guard,
 }

@@ -6,6 +6,7 @@ mod directory;
 mod error;
 mod issued;
 mod order;
+mod retries;
 mod transport;
 
 pub use account::{Account, AccountKey, RenewalAdvice};

@@ -3,17 +3,14 @@
 use super::directory::Directory;
 use super::error::AcmeError;
 use super::issued::{Issued, title};
+use super::retries::Retries;
 use futures::future::{BoxFuture, FutureExt};
 use instant_acme::{AuthorizationStatus, ChallengeStatus, ChallengeType, OrderStatus, RetryPolicy};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use rustchat_wire::peer::challenges::Challenge;
 use std::time::Duration;
-use tokio::time::sleep;
 
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.3).timeout(Duration::from_secs(90));
-/// A step whose request was lost is repeated after each of these pauses. Giving the order up would
-/// waste a validation or a certificate, and authorities allow few.
-const REPEAT_AFTER_S: [u64; 6] = [1, 2, 4, 8, 16, 32];
 
 pub struct Order {
     pub(super) inner: instant_acme::Order,
@@ -24,6 +21,10 @@ pub struct Order {
 impl Order {
     /// One for each name, except those whose validation the authority remembers.
     pub async fn challenges(&mut self) -> Result<Vec<Challenge>, AcmeError> {
+        self.repeat(Retries::before_validation(), |order| order.request_challenges().boxed()).await
+    }
+
+    async fn request_challenges(&mut self) -> Result<Vec<Challenge>, AcmeError> {
         let mut challenges = Vec::new();
         let mut authorizations = self.inner.authorizations();
         while let Some(mut authorization) = authorizations.next().await.transpose()? {
@@ -43,26 +44,27 @@ impl Order {
 
     /// The challenges must be answered until this returns.
     pub async fn validate(&mut self) -> Result<(), AcmeError> {
-        let result = self.repeat(|order| order.request_validation().boxed()).await;
-        let error = match result {
+        let retries = Retries::from_validation();
+        let error = match self.repeat(retries, |order| order.request_validation().boxed()).await {
             Ok(OrderStatus::Ready) => return Ok(()),
             Ok(_) => AcmeError::Refused("the order is invalid".to_owned()),
-            Err(error) => error.into(),
+            Err(error) if error.is_deferral() => return Err(error),
+            Err(error) => error,
         };
         Err(self.failed_challenge().await.unwrap_or(error))
     }
 
-    async fn repeat<T>(
+    async fn repeat<T, E: Into<AcmeError>>(
         &mut self,
-        step: impl Fn(&mut Self) -> BoxFuture<'_, Result<T, instant_acme::Error>>,
-    ) -> Result<T, instant_acme::Error> {
-        for seconds in REPEAT_AFTER_S {
+        mut retries: Retries,
+        step: impl Fn(&mut Self) -> BoxFuture<'_, Result<T, E>>,
+    ) -> Result<T, AcmeError> {
+        loop {
             match step(self).await {
-                Err(error) if is_temporary(&error) => sleep(Duration::from_secs(seconds)).await,
-                result => return result,
+                Ok(done) => return Ok(done),
+                Err(error) => retries.wait(error).await?,
             }
         }
-        step(self).await
     }
 
     async fn request_validation(&mut self) -> Result<OrderStatus, instant_acme::Error> {
@@ -99,23 +101,19 @@ impl Order {
         let mut params = CertificateParams::new(self.names.clone())?;
         params.distinguished_name = DistinguishedName::new();
         let request = params.serialize_request(&key)?;
-        let chain = self.repeat(|order| order.request_chain(request.der().to_vec()).boxed()).await;
+        let retries = Retries::from_validation();
+        self.repeat(retries, |order| order.finalize(request.der().to_vec()).boxed()).await?;
+        let retries = Retries::of_download();
+        let chain = self.repeat(retries, |it| it.inner.poll_certificate(&POLLING).boxed()).await;
         let text = title(&self.directory) + &key.serialize_pem() + &chain?;
         Issued::parse(text, &self.directory, &self.names).ok_or(AcmeError::WrongCertificate)
     }
 
-    async fn request_chain(&mut self, request: Vec<u8>) -> Result<String, instant_acme::Error> {
+    /// An earlier request may have arrived although its answer did not.
+    async fn finalize(&mut self, request: Vec<u8>) -> Result<(), instant_acme::Error> {
         if self.inner.refresh().await?.status == OrderStatus::Ready {
             self.inner.finalize_csr(&request).await?;
         }
-        self.inner.poll_certificate(&POLLING).await
-    }
-}
-
-fn is_temporary(error: &instant_acme::Error) -> bool {
-    match error {
-        instant_acme::Error::Api(problem) => problem.status >= Some(500),
-        instant_acme::Error::Other(_) => true,
-        _ => false,
+        Ok(())
     }
 }

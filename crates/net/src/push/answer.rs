@@ -2,11 +2,9 @@
 
 use super::reason;
 use super::settings::Host;
-use crate::https::{HttpsClient, HttpsError, RequestLimits};
+use crate::https::{HttpsClient, HttpsError, RequestLimits, retry_after};
 use bytes::Bytes;
-use hyper::header::{DATE, RETRY_AFTER};
-use hyper::{HeaderMap, Request, Response};
-use jiff::fmt::rfc2822::DateTimeParser;
+use hyper::{Request, Response};
 use rustchat_chat::push::{Endpoint, PushKind, Status};
 use serde_json::Value;
 use std::time::Duration;
@@ -97,14 +95,4 @@ pub async fn post(client: &HttpsClient, endpoint: &Endpoint, request: Request<By
 pub async fn probe(client: &HttpsClient, host: &Host) -> Result<(), HttpsError> {
     let request = Request::head(format!("https://{host}/")).body(Bytes::new());
     client.send(request.map_err(|_| HttpsError::Url)?, LIMITS).await.map(drop)
-}
-
-/// A date is compared with the service's own, since this server's clock may be wrong.
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    let text = |name| headers.get(name)?.to_str().ok();
-    if let Ok(seconds) = text(RETRY_AFTER)?.parse() {
-        return Some(Duration::from_secs(seconds));
-    }
-    let time = |name| DateTimeParser::new().parse_timestamp(text(name)?).ok();
-    time(RETRY_AFTER)?.duration_since(time(DATE)?).try_into().ok()
 }

@@ -45,6 +45,17 @@ enum OrderError {
     NoTurn,
 }
 
+impl OrderError {
+    /// The shortest pause, if the authority has put the order off for a known or a short time.
+    fn deferral(&self) -> Option<Duration> {
+        match self {
+            Self::Authority(AcmeError::Busy { retry_after: None, .. }) => Some(Duration::ZERO),
+            Self::Authority(error) => error.retry_after(),
+            _ => None,
+        }
+    }
+}
+
 pub(super) struct Renewal {
     config: AcmeConfig,
     sharing: Sharing,
@@ -146,7 +157,10 @@ impl Renewal {
                     self.advised_window_s = Some(advice.window_s);
                     interval = advice.ask_again_in.clamp(CHECK_INTERVAL, ADVICE_INTERVAL);
                 }
-                Err(why) => tracing::debug!(%why, "the authority gives no advice on the renewal"),
+                Err(why) => {
+                    tracing::debug!(%why, "the authority gives no advice on the renewal");
+                    interval = why.deferral().map_or(interval, |pause| pause.max(CHECK_INTERVAL));
+                }
             }
             self.advice_due = Instant::now() + interval;
         }
@@ -241,10 +255,15 @@ impl Renewal {
     }
 
     fn on_failure(&mut self, error: OrderError, cost: Cost) {
+        let deferral = error.deferral();
         let cost = match error {
-            OrderError::Authority(AcmeError::RateLimited(_)) => Cost::Exhausted,
+            OrderError::Authority(AcmeError::RateLimited { .. }) => Cost::Exhausted,
             _ => cost,
         };
+        if deferral.is_some() || matches!(cost, Cost::Exhausted) {
+            // Absent servers are not the cause, so their return must not end the pause.
+            self.absent.clear();
+        }
         let mut why = match error {
             OrderError::Authority(error) => format!("{}: {error}", self.config.directory),
             other => other.to_string(),
@@ -253,7 +272,11 @@ impl Renewal {
             why += &format!("; server {} ({}) answered no challenge", server.node_id, server.host);
         }
         tracing::warn!(why, "the order of a certificate failed");
-        self.attempts.on_failure(&why, cost, now_s());
+        match deferral {
+            // The present second has begun, and counts as none.
+            Some(pause) => self.attempts.on_deferral(&why, pause.as_secs() + 1, now_s()),
+            None => self.attempts.on_failure(&why, cost, now_s()),
+        }
     }
 
     async fn end_pause(&mut self) {

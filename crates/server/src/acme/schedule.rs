@@ -24,6 +24,8 @@ pub(super) struct Attempts {
     validations: u32,
     failures: u32,
     next_at_s: u64,
+    /// The pause that the authority asked for at the last failure.
+    retry_after_s: Option<u64>,
     error: Option<String>,
 }
 
@@ -32,7 +34,7 @@ pub(super) struct Attempts {
 pub(super) enum Cost {
     Free,
     Limited,
-    /// A limit is reached.
+    /// A limit is reached, and the authority does not say for how long.
     Exhausted,
 }
 
@@ -41,10 +43,11 @@ impl Attempts {
         Self { settings, ..Self::default() }
     }
 
-    pub(super) const fn pause_left_s(&self, now_s: u64) -> u64 {
+    pub(super) fn pause_left_s(&self, now_s: u64) -> u64 {
         let left = self.next_at_s.saturating_sub(now_s);
         // No pause is longer, unless the clock was set back.
-        if left > LONG_PAUSE_S { 0 } else { left }
+        let longest = LONG_PAUSE_S.max(self.retry_after_s.unwrap_or(0));
+        if left > longest { 0 } else { left }
     }
 
     pub(super) const fn has_spare(&self) -> bool {
@@ -67,8 +70,17 @@ impl Attempts {
 
     pub(super) fn on_failure(&mut self, error: &str, cost: Cost, now_s: u64) {
         self.next_at_s = now_s + self.pause_s(cost);
+        self.retry_after_s = None;
         self.failures = self.failures.saturating_add(1);
         self.error = Some(error.chars().take(ERROR_CHARS).collect());
+    }
+
+    /// Records that the authority has put the order off.
+    pub(super) fn on_deferral(&mut self, error: &str, retry_after_s: u64, now_s: u64) {
+        // Each attempt may have used up a validation or a certificate.
+        self.on_failure(error, if self.has_spare() { Cost::Free } else { Cost::Limited }, now_s);
+        self.next_at_s = self.next_at_s.max(now_s + retry_after_s);
+        self.retry_after_s = Some(retry_after_s);
     }
 
     /// A pause follows a success too, in case the authority wants each certificate renewed at once.
@@ -146,6 +158,25 @@ mod tests {
     fn an_unreachable_authority_is_soon_tried_again() {
         let times = attempts_in(2200, |it, now_s| it.on_failure("no", Cost::Free, now_s));
         assert_eq!(times, [0, 5, 15, 35, 75, 155, 315, 635, 1275, 2175]);
+    }
+
+    #[test]
+    fn an_order_that_is_put_off_waits_as_long_as_it_is_asked_to() {
+        let times = |seconds, pause_s| {
+            attempts_in(seconds, |attempts, now_s| {
+                attempts.on_validation(now_s);
+                attempts.on_deferral("later", pause_s, now_s);
+            })
+        };
+        assert_eq!(times(1000, 0), [0, 5, 15, 915]);
+        assert_eq!(times(1200, 120), [0, 120, 240, 1140]);
+        assert_eq!(times(200_000, 86_400), [0, 86_400, 172_800]);
+    }
+
+    #[test]
+    fn the_record_of_an_earlier_version_is_read() {
+        let text = r#"{"settings":[],"validations":1,"failures":1,"next_at_s":900,"error":"no"}"#;
+        assert_eq!(serde_json::from_str::<Attempts>(text).unwrap().pause_left_s(100), 800);
     }
 
     #[test]
