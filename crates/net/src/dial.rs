@@ -1,6 +1,6 @@
 //! Connects to one server, and sends requests that need no login.
 
-use super::dns;
+use super::nat;
 use super::security::Security;
 use crate::connection::{ConnError, Reader, Writer, frames};
 use crate::socket::{self, TcpStream};
@@ -71,7 +71,7 @@ pub async fn dial_with(
     time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    let addresses = dns::addresses(address, dns_time_limit).await?;
+    let addresses = nat::addresses(address, dns_time_limit).await?;
     let begin = Instant::now();
     let timed_out = |_| io::ErrorKind::TimedOut;
     let stream = timeout(time_limit, connect_any(from, addresses)).await.map_err(timed_out)??;

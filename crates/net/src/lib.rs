@@ -12,6 +12,7 @@ pub mod dns;
 pub mod https;
 pub mod keygen;
 pub mod listener;
+pub mod nat;
 pub mod path_mtu;
 pub mod push;
 pub mod security;

@@ -149,10 +149,13 @@ impl Listener {
     /// # Errors
     /// Those of the system.
     pub async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
-        match &self.sockets {
+        let (stream, mut peer) = match &self.sockets {
             Sockets::Fixed(socket) => socket.accept().await,
             Sockets::Following(following) => following.lock().await.accept().await,
-        }
+        }?;
+        // A socket for both families reports an IPv4 peer as `::ffff:a.b.c.d`.
+        peer.set_ip(peer.ip().to_canonical());
+        Ok((stream, peer))
     }
 }
 
@@ -323,6 +326,15 @@ mod tests {
         let listener = Listener::bind_when_available(&named(FOREIGN, FOREIGN)).unwrap();
         resolve(&listener, &[new]).await;
         assert_accepts(&listener, new).await;
+    }
+
+    #[tokio::test]
+    async fn the_ipv6_wildcard_accepts_ipv4_peers_under_their_own_address() {
+        let listener = Listener::bind(&"[::]:0".parse().unwrap()).unwrap();
+        let Sockets::Fixed(socket) = &listener.sockets else { panic!("it has a name") };
+        let address = (Ipv4Addr::LOCALHOST, socket.local_addr().unwrap().port()).into();
+        let client = socket::connect(None, address).await.unwrap();
+        assert_eq!(listener.accept().await.unwrap().1, client.local_addr().unwrap());
     }
 
     #[test]

@@ -18,7 +18,7 @@ pub use tokio::net::{
 
 use socket2::SockRef;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tokio::net::TcpSocket;
 
 /// Pending connections of a listener: the default limit of Linux. When a server dies, all its clients
@@ -54,7 +54,8 @@ pub(crate) async fn connect_with(
     Ok(stream)
 }
 
-/// Listens on `address`. Call it within a tokio runtime.
+/// Listens on `address`. `[::]` stands for all addresses of both families, even on a machine without
+/// IPv6. Call it within a tokio runtime.
 ///
 /// # Errors
 /// Those of the system.
@@ -63,20 +64,47 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     if rustchat_os::simulation::is_active() {
         return TcpListener::simulated(address);
     }
-    let socket = socket_for(address)?;
-    socket.set_reuseaddr(true)?;
-    socket.bind(address)?;
-    let listener = socket.listen(BACKLOG)?;
+    let listener = match address.ip() {
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => listen_on_both_families(address),
+        _ => listen_with(socket_for(address)?, address),
+    }?;
     #[cfg(feature = "simulation")]
     let listener = TcpListener::Real(listener);
     Ok(listener)
 }
 
+fn listen_with(socket: TcpSocket, address: SocketAddr) -> io::Result<tokio::net::TcpListener> {
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
+
+fn listen_on_both_families(address: SocketAddr) -> io::Result<tokio::net::TcpListener> {
+    // IPv6 may be disabled in the kernel. Any other error recurs with IPv4.
+    let Ok(socket) = TcpSocket::new_v6() else {
+        return listen_with(TcpSocket::new_v4()?, (Ipv4Addr::UNSPECIFIED, address.port()).into());
+    };
+    let is_ipv6_only_by_default = SockRef::from(&socket).only_v6()?;
+    SockRef::from(&socket).set_only_v6(false)?;
+    match listen_with(socket, address) {
+        // With `bindv6only=1`, a configuration may give the IPv4 port to another listener.
+        Err(error) if is_ipv6_only_by_default && error.kind() == io::ErrorKind::AddrInUse => {
+            let listener = listen_with(TcpSocket::new_v6()?, address)?;
+            tracing::warn!(%address, "listening only on IPv6: the IPv4 port is in use");
+            Ok(listener)
+        }
+        listener => listener,
+    }
+}
+
 /// Whether this machine is known not to have the address.
-pub(crate) fn is_missing(ip: IpAddr) -> bool {
+pub fn is_missing(ip: IpAddr) -> bool {
     let address = SocketAddr::new(ip, 0);
-    let bound = socket_for(address).and_then(|socket| socket.bind(address));
-    bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
+    match socket_for(address).map(|socket| socket.bind(address)) {
+        Ok(bound) => bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable),
+        // If only IPv6 sockets fail, the cause is not a lack of descriptors or memory.
+        Err(_) => ip.is_ipv6() && TcpSocket::new_v4().is_ok(),
+    }
 }
 
 /// Undoes `into_split`; `None` if the halves are not of the same socket.
