@@ -235,6 +235,6 @@ mod tests {
         let tables = node_tables(&hosts("a.example, 10.0.0.2 10.0.0.2").unwrap());
         let nodes = config::parse(NODES, &format!("cluster = \"x\"\n{tables}")).unwrap().nodes;
         let found: Vec<_> = nodes.iter().map(|node| (node.listen.as_str(), node.client)).collect();
-        assert_eq!(found, [("0.0.0.0", 7101), ("10.0.0.2", 7101), ("10.0.0.2", 7102)]);
+        assert_eq!(found, [("::", 7101), ("10.0.0.2", 7101), ("10.0.0.2", 7102)]);
     }
 }

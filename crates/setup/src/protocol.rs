@@ -26,7 +26,9 @@ pub(crate) enum Request {
         greeting: String,
     },
     StopListening,
-    /// Answers with the cause of each failure.
+    /// Answers with [`crate::probe::network_id`].
+    NetworkId,
+    /// Answers with a list of [`crate::probe::Finding`].
     Probe(Vec<Probe>),
     /// Answers with [`ClusterView`].
     Survey,
@@ -77,6 +79,10 @@ pub(crate) struct Probe {
     pub port: u16,
     /// `None` if a server has the port.
     pub greeting: Option<String>,
+    /// Whether the client will not try a second address of the host.
+    pub needs_every_address: bool,
+    /// The setting that would let the port accept IPv6, if it does not.
+    pub ipv6_setting: Option<String>,
 }
 
 /// The cluster, as seen from one host.

@@ -44,9 +44,10 @@ pub(crate) fn node_table(node_id: NodeId, host: &str, earlier_hosts: &[String]) 
 
 pub(crate) fn address_lines(host: &str) -> String {
     let mut text = format!("host = {}\n", quoted(host));
-    // On its own machine, a host name often resolves to a loopback address.
+    // On its own machine, a host name often resolves to a loopback address. It may also have
+    // addresses of both families, and `::` accepts both.
     if host.parse::<IpAddr>().is_err() && !is_loopback(host) {
-        text += "listen = \"0.0.0.0\"\n";
+        text += "listen = \"::\"\n";
     }
     text
 }

@@ -96,10 +96,12 @@ impl WebPlan {
     pub(crate) fn settings(&self, nodes: &Nodes, node_id: NodeId) -> Values {
         let mut values = Values::from_iter(self.push.then(|| ("push".to_owned(), true.into())));
         let Some((host, port)) = self.address(nodes, node_id) else { return values };
+        let has_ipv6 = nodes.nodes.iter().any(|it| it.node_id == node_id && it.listen == "::");
         let listen = match Host::parse(host) {
             Some(Host::Address(address)) if address.is_loopback() => host,
             Some(Host::Address(address)) if address.is_ipv6() => "::",
             _ if is_loopback(host) => "127.0.0.1",
+            _ if has_ipv6 => "::",
             _ => "0.0.0.0",
         };
         let mut set = |key: &str, value| drop(values.insert(key.to_owned(), value));

@@ -50,7 +50,8 @@ async fn execute(
         Request::Clock => return answer(now_ms()),
         Request::Inspect { node_id } => return answer(service::inspect(node_id, package).await?),
         Request::HasData(dir) => return answer(disk::has_data(&dir)),
-        Request::Probe(probes) => return answer(probe::failures(&probes).await),
+        Request::NetworkId => return answer(probe::network_id()),
+        Request::Probe(probes) => return answer(probe::findings(&probes).await),
         Request::Survey => return answer(survey::run().await?),
         Request::Export => return answer(export().await?),
         Request::Listen { host, port, greeting } => {

@@ -25,6 +25,8 @@ const UNITS: [(&str, &str); 3] = [
 ];
 /// Creates the user and the directories. It needs nothing of Debian.
 const CONFIGURE: &str = include_str!("../../../../assets/packaging/debian/postinst");
+const NEEDRESTART_FILE: &str = "/etc/needrestart/conf.d/rustchat.conf";
+const NEEDRESTART: &str = include_str!("../../../../assets/needrestart.conf");
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fails with the program's errors. Its input stays open for as long as the agent waits for it.
@@ -88,9 +90,11 @@ pub(super) async fn install(package: Option<&Path>) -> Result<(), Failure> {
         let package = package.to_string_lossy();
         // A new machine often installs its own updates, and apt can wait for that.
         let wait = "-oDPkg::Lock::Timeout=300";
-        let frontend = "DEBIAN_FRONTEND=noninteractive";
-        let command = [frontend, "apt-get", wait, "install", "--yes", "--reinstall", &package];
-        return output_of("env", command).await.map(drop);
+        let keep_edits = "-oDPkg::Options::=--force-confold";
+        // needrestart would also restart other services, for updates that are not ours.
+        let variables = ["DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1"];
+        let apt = ["apt-get", wait, keep_edits, "install", "--yes", "--reinstall", &package];
+        return output_of("env", variables.into_iter().chain(apt)).await.map(drop);
     }
     if is_packaged().await {
         return Ok(());
@@ -98,6 +102,12 @@ pub(super) async fn install(package: Option<&Path>) -> Result<(), Failure> {
     let replace = |file: &Path, bytes: &[u8], mode| {
         rustchat_os::files::replace(file, bytes, mode).map_err(|why| failed(file, &why))
     };
+    // Before the program is replaced, since needrestart may run at any time.
+    let exception = Path::new(NEEDRESTART_FILE);
+    if let (false, Some(dir)) = (exception.exists(), exception.parent()) {
+        fs::create_dir_all(dir)?;
+        replace(exception, NEEDRESTART.as_bytes(), PUBLIC)?;
+    }
     fs::create_dir_all(UNIT_DIR)?;
     for (name, text) in UNITS {
         replace(&Path::new(UNIT_DIR).join(name), text.as_bytes(), PUBLIC)?;

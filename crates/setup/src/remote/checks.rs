@@ -2,7 +2,7 @@
 
 use super::host::Host;
 use super::proposal::Proposal;
-use crate::probe;
+use crate::probe::{self, Finding};
 use crate::protocol::{ClusterView, HostState, Member, Probe, Request, VERSION};
 use crate::values::Values;
 use futures::future::try_join_all;
@@ -12,8 +12,8 @@ use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
 use rustchat_cli_core::outcome::Failure;
 use rustchat_os::clock::now_ms;
 use rustchat_report::judge::SKEW_MS;
-use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
 /// Keys and invitations are dated by the administrator's clock, which need not be exact.
@@ -97,30 +97,48 @@ pub(super) async fn network(
     proposal: &mut Proposal,
 ) -> Result<(), Failure> {
     let mut ports = Vec::new();
+    let mut network_ids = Vec::new();
     for (index, host) in hosts.iter_mut().enumerate() {
-        ports.extend(open_ports(host, settings.get(index), proposal).await);
+        ports.push(open_ports(host, settings.get(index), proposal).await);
+        network_ids.push(host.ask::<Option<String>>(Request::NetworkId).await?);
     }
-    let probes = |is_needed: &dyn Fn(&OpenPort) -> bool| -> Vec<Probe> {
-        ports.iter().filter(|port| is_needed(port)).map(|port| port.probe.clone()).collect()
+    // No machine probes itself: behind NAT, its own name may not lead back to it.
+    let own_id = probe::network_id();
+    let is_here = |index: usize| own_id.is_some() && network_ids[index] == own_id;
+    let probes = |is_needed: &dyn Fn(usize, Users) -> bool| -> Vec<Probe> {
+        let all = ports.iter().enumerate().flat_map(|(at, of)| of.iter().map(move |it| (at, it)));
+        all.filter(|(at, it)| is_needed(*at, it.users)).map(|(_, it)| it.probe.clone()).collect()
     };
+    let names: Vec<_> = hosts.iter().map(|host| host.node.host.clone()).collect();
     let from_hosts = try_join_all(hosts.iter_mut().map(|host| {
-        let own = &host.node.host;
-        let is_of_server = |port: &OpenPort| matches!(port.users, Users::Servers | Users::All);
-        let probes = probes(&|port| is_of_server(port) && port.probe.host != *own);
-        host.ask::<Vec<String>>(Request::Probe(probes))
+        let probes = probes(&|to, users| {
+            let is_needed = matches!(users, Users::Servers | Users::All)
+                || (users == Users::Authority && is_here(to));
+            is_needed && names[to] != host.node.host
+        });
+        host.ask::<Vec<Finding>>(Request::Probe(probes))
     }));
-    let of_people = probes(&|port| matches!(port.users, Users::All | Users::People));
-    let of_authority = probes(&|port| port.users == Users::Authority);
+    let of_people =
+        probes(&|to, users| matches!(users, Users::All | Users::People) && !is_here(to));
+    let of_authority = probes(&|to, users| users == Users::Authority && !is_here(to));
     let (from_hosts, of_people, of_authority) =
-        tokio::join!(from_hosts, probe::failures(&of_people), probe::failures(&of_authority));
-    for (host, failures) in hosts.iter_mut().zip(from_hosts?) {
-        host.execute(Request::StopListening).await?;
-        let from_there = |why| format!("from {}, {why}", host.node.host);
-        proposal.failed_checks.extend(failures.into_iter().map(from_there));
+        tokio::join!(from_hosts, probe::findings(&of_people), probe::findings(&of_authority));
+    let mut sources = BTreeMap::<Finding, Vec<&str>>::new();
+    for (name, findings) in names.iter().zip(from_hosts?) {
+        findings.into_iter().for_each(|found| sources.entry(found).or_default().push(name));
     }
-    let from_here = |why| format!("from this machine, {why}");
-    proposal.warnings.extend(of_people.into_iter().map(from_here));
-    proposal.failed_checks.extend(of_authority.into_iter().map(from_here));
+    // People may be in another network than this machine.
+    let of_people = of_people.into_iter().map(|found| Finding { is_failure: false, ..found });
+    for found in of_people.chain(of_authority) {
+        sources.entry(found).or_default().push("this machine");
+    }
+    for (Finding { text, is_failure }, sources) in sources {
+        let list = if is_failure { &mut proposal.failed_checks } else { &mut proposal.warnings };
+        list.push(format!("from {}, {text}", sources.join(" and ")));
+    }
+    for host in &mut *hosts {
+        host.execute(Request::StopListening).await?;
+    }
     let mut clocks = Vec::new();
     for host in hosts {
         clocks.push(read_clock(host).await?);
@@ -153,9 +171,12 @@ async fn open_ports(
 ) -> Vec<OpenPort> {
     let Node { host: name, listen, client, peer, admin, .. } = host.node.clone();
     let setting = |key: &str| settings?.get(key)?.as_str();
-    let mut ports = vec![(listen.clone(), client, Users::All), (listen, peer, Users::Servers)];
+    let mut ports = vec![
+        ("listen", listen.clone(), client, Users::All),
+        ("listen", listen, peer, Users::Servers),
+    ];
     if setting("admin").is_none() {
-        ports.extend(admin.map(|port| ("127.0.0.1".to_owned(), port, Users::Nobody)));
+        ports.extend(admin.map(|port| ("admin", "127.0.0.1".to_owned(), port, Users::Nobody)));
     }
     for key in ["web", "hooks", "irc", "admin"] {
         let Some(Ok(address)) = setting(key).map(str::parse::<SocketAddr>) else { continue };
@@ -164,23 +185,50 @@ async fn open_ports(
             "web" if setting("acme").is_some_and(|acme| acme != "off") => Users::Authority,
             _ => Users::People,
         };
-        ports.push((address.ip().to_string(), address.port(), users));
+        ports.push((key, address.ip().to_string(), address.port(), users));
     }
     // Webhooks may share the port of the page.
-    ports.dedup_by_key(|(_, port, _)| *port);
+    ports.dedup_by_key(|(_, _, port, _)| *port);
     let greeting = (!host.state.is_running).then(new_code);
     let mut open = Vec::new();
-    for (address, port, users) in ports {
+    for (key, address, port, users) in ports {
+        let ipv6_setting = (address.parse() == Ok(Ipv4Addr::UNSPECIFIED)).then(|| match key {
+            "listen" => "listen = \"::\" in its nodes.conf".to_owned(),
+            _ => format!("{key} = \"[::]:{port}\""),
+        });
         if let Some(greeting) = greeting.clone()
             && let Err(why) = host.execute(Request::Listen { host: address, port, greeting }).await
         {
             proposal.failed_checks.push(why.to_string());
             continue;
         }
-        let probe = Probe { host: name.clone(), port, greeting: greeting.clone() };
+        let probe = Probe {
+            host: name.clone(),
+            port,
+            greeting: greeting.clone(),
+            // A CA may try only one address. A server that runs reports its own failed orders.
+            needs_every_address: users == Users::Authority && !host.state.is_running,
+            ipv6_setting,
+        };
         open.push(OpenPort { probe, users });
     }
     open
+}
+
+/// Lets the gateways of a new server accept IPv6 if its name has such an address. It may have got
+/// its settings from servers that have none. `chosen` are the administrator's, which stay.
+pub(super) async fn listen_on_ipv6(host: &str, settings: &mut Values, chosen: &Values) {
+    if !addresses(host).await.is_ok_and(|all| all.iter().any(IpAddr::is_ipv6)) {
+        return;
+    }
+    for key in ["web", "hooks", "irc"].into_iter().filter(|key| !chosen.contains_key(*key)) {
+        if let Some(value) = settings.get_mut(key)
+            && let Some(Ok(address)) = value.as_str().map(str::parse::<SocketAddr>)
+            && address.ip() == Ipv4Addr::UNSPECIFIED
+        {
+            *value = SocketAddr::from((Ipv6Addr::UNSPECIFIED, address.port())).to_string().into();
+        }
+    }
 }
 
 /// The differences between the addresses of the page's shared name and those of the servers.
@@ -193,7 +241,11 @@ pub(super) async fn shared_name(name: &str, nodes: &[Node]) -> Vec<String> {
     let mut foreign = shared.clone();
     for node in nodes {
         let own = addresses(&node.host).await.unwrap_or_default();
-        if own.is_disjoint(&shared) {
+        let is_local = !own.is_empty() && own.iter().all(IpAddr::is_loopback);
+        if is_local && own.is_disjoint(&shared) {
+            // This is that server's host, whose /etc/hosts hides its real addresses.
+            foreign.clear();
+        } else if own.is_disjoint(&shared) {
             problems.push(format!("{name} lacks the address of {}: add it in DNS", node.host));
         }
         foreign.retain(|address| !own.contains(address));
@@ -276,6 +328,18 @@ mod tests {
         for state in [other_node, HostState { cluster_key: None, ..whole }] {
             assert!(has_another_server(&state, Some("ours")), "{state:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn only_a_host_with_an_ipv6_address_gets_gateways_for_ipv6() {
+        let values = |text: &str| crate::values::dotted(text.parse().unwrap());
+        let inherited = values("web = '0.0.0.0:443'\nirc = '0.0.0.0:1'\nhooks = '127.0.0.1:2'");
+        let chosen = values("irc = '0.0.0.0:1'");
+        let mut settings = inherited.clone();
+        listen_on_ipv6("192.0.2.1", &mut settings, &chosen).await;
+        assert_eq!(settings, inherited);
+        listen_on_ipv6("2001:db8::1", &mut settings, &chosen).await;
+        assert_eq!(settings, values("web = '[::]:443'\nirc = '0.0.0.0:1'\nhooks = '127.0.0.1:2'"));
     }
 
     #[test]

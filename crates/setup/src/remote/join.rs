@@ -137,7 +137,8 @@ impl Join {
         for other in &mut hosts[1..] {
             others.push(other.ask(Request::Export).await?);
         }
-        let inherited = inherit(&others, &node, &overrides);
+        let mut inherited = inherit(&others, &node, &overrides);
+        checks::listen_on_ipv6(&node.host, &mut inherited.settings, &overrides.settings).await;
         Ok(Self { dir, node, hosts, others, view, inherited })
     }
 
