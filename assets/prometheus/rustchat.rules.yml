@@ -276,6 +276,22 @@ groups:
           summary: "{{ $labels.job }} has had no verified backup for more than a day"
           action: "systemctl status rustchat-backup; systemctl enable --now rustchat-backup.timer"
 
+      - alert: RustchatBackupCopyFailed
+        expr: rustchat_backup_copy_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the last backup of {{ $labels.instance }} was not copied off the host"
+          action: "journalctl -u rustchat-backup; correct backup_copy; systemctl start rustchat-backup"
+
+      - alert: RustchatBackupRecipientsMissing
+        expr: rustchat_backup_recipients_missing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the nightly backups of {{ $labels.instance }} have lost their encryption setting"
+          action: "set backup_recipients; systemctl start rustchat-backup"
+
       - alert: RustchatRetentionBehind
         expr: rustchat_retention_lag_seconds > 3600
         labels: { severity: warning }

@@ -366,6 +366,44 @@ tests:
         action: rustchat link list; ask its administrator, or rustchat link distrust
 - interval: 1m
   input_series:
+  - series: rustchat_backup_copy_failed{job="rustchat",instance="n1"}
+    values: 1x10 0x10
+  - series: rustchat_backup_copy_failed{job="rustchat",instance="n2"}
+    values: 0x20
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: RustchatBackupCopyFailed
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "the last backup of n1 was not copied off the host"
+        action: "journalctl -u rustchat-backup; correct backup_copy; systemctl start rustchat-backup"
+  - eval_time: 12m
+    alertname: RustchatBackupCopyFailed
+- interval: 1m
+  input_series:
+  - series: rustchat_backup_recipients_missing{job="rustchat",instance="n1"}
+    values: 1x10 0x10
+  - series: rustchat_backup_recipients_missing{job="rustchat",instance="n2"}
+    values: 0x20
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: RustchatBackupRecipientsMissing
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "the nightly backups of n1 have lost their encryption setting"
+        action: "set backup_recipients; systemctl start rustchat-backup"
+  - eval_time: 12m
+    alertname: RustchatBackupRecipientsMissing
+- interval: 1m
+  input_series:
   - series: rustchat_backup_last_success_timestamp_seconds{job="rustchat",instance="n1"}
     values: -90000x10 -999999x130   # 25 hours ago; forgotten at a restart
   - series: rustchat_backup_last_success_timestamp_seconds{job="rustchat",instance="n2"}

@@ -4,6 +4,7 @@
 //!
 //! Every document is written by way of [`Value`], which sorts its keys.
 
+pub mod backup_job;
 pub mod cluster;
 pub mod hooks;
 pub mod leavers;
@@ -26,11 +27,13 @@ use serde_json::{Map, Value, json};
 pub const ADD_USERS: &str = "/v1/users/add";
 pub const AUDIT: &str = "/v1/audit";
 pub const BACKUP: &str = "/v1/backup";
+pub const BACKUP_JOB: &str = "/v1/backup/job";
 pub const DISABLE_USERS: &str = "/v1/users/disable";
 pub const DRILLS: &str = "/v1/drills";
 pub const DRILL_PROGRESS: &str = "/v1/drills/progress";
 pub const HOOKS: &str = "/v1/hooks";
 pub const HOOK_TEST: &str = "/v1/hooks/test";
+pub const IDENTITIES: &str = "/v1/users/identities";
 pub const INVITATIONS: &str = "/v1/invitations";
 pub const LINKS: &str = "/v1/links";
 pub const METRICS: &str = "/metrics";

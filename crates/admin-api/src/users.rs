@@ -105,6 +105,24 @@ pub struct NewUserRequest {
     /// See [`NewLink::code_hash`].
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub code_hash: String,
+    /// See [`UserEntry::identity`]. Needs [`Added::stores_identities`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub identity: Vec<String>,
+}
+
+/// Replaces the identities of these users.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct IdentitiesRequest {
+    pub users: Vec<NewIdentity>,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewIdentity {
+    pub name: String,
+    /// See [`UserEntry::identity`].
+    pub identity: Vec<String>,
 }
 
 /// The answer to an [`AddUsersRequest`].
@@ -115,6 +133,8 @@ pub struct Added {
     pub no_default_room: Option<bool>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub upgraded_from_0_3: bool,
+    /// False until all servers run 0.5.0.
+    pub stores_identities: bool,
     /// Empty unless the users get links.
     pub target: LinkTarget,
 }
@@ -263,6 +283,9 @@ pub struct UserEntry {
     pub emergency: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
+    /// Digests by which an import recognizes the account's owner. `None` until all servers run 0.5.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identity: Option<Vec<String>>,
     /// The devices that get push; `None` in a cluster that has never had it on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subscriptions: Option<usize>,

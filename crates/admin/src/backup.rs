@@ -25,8 +25,13 @@ pub(crate) async fn send(
     let is_set = |flag: Option<String>| flag.is_some_and(|flag| flag != "0");
     let request =
         BackupRequest { stale_ok: is_set(query.stale), without_files: is_set(query.without_files) };
+    // Read first: they may move into the state once the backup's view of it is fixed.
+    let pending = admin.backup_job().pending_recipients();
     match stream(&Holder::of(&admin.server), request).await {
-        Ok(source) => {
+        Ok(mut source) => {
+            if let Some(keys) = pending {
+                source.set_recipients(keys);
+            }
             caller.keep_open();
             let pieces = source.into_stream().inspect(move |_| caller.keep_open());
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];

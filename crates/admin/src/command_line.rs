@@ -4,6 +4,7 @@
 use axum::extract::Query;
 use axum::http::{Method, Uri};
 use rustchat_admin_api as api;
+use rustchat_admin_api::backup_job::{Encryption, JobReport};
 use rustchat_admin_api::cluster::{BackupQuery, LinkAction, LinkRequest, OrderKind, OrderRequest};
 use rustchat_admin_api::hooks::{Fields, HookRequest, TestRequest};
 use rustchat_admin_api::leavers::DisableRequest;
@@ -12,8 +13,8 @@ use rustchat_admin_api::rooms::{RoomQuery, RoomRequest, SetRequest};
 use rustchat_admin_api::space::{Limit, QuotaRequest, RetentionRequest, UsageQuery};
 use rustchat_admin_api::teams::TeamRequest;
 use rustchat_admin_api::users::{
-    AddUsersRequest, InviteRequest, LinksRequest, Order, PolicyRequest, RevokeRequest, UserQuery,
-    UserRequest,
+    AddUsersRequest, IdentitiesRequest, InviteRequest, LinksRequest, Order, PolicyRequest,
+    RevokeRequest, UserQuery, UserRequest,
 };
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::text::units::{show_duration, show_size};
@@ -108,6 +109,19 @@ fn of_get(uri: &Uri) -> Option<Line> {
     })
 }
 
+/// Shows the keys, because the cluster's later backups may be encrypted to them.
+fn of_backup_job(report: JobReport) -> Line {
+    let line = Line::new("backup create");
+    match report.encryption {
+        Some(Encryption::Recipients(keys)) if keys.is_empty() => line.word("--no-encryption"),
+        Some(Encryption::Recipients(keys)) => {
+            let public = keys.iter().filter(|key| key.starts_with("age1"));
+            public.fold(line, |line, key| line.option("--recipient", Some(format!("{key:.62}"))))
+        }
+        _ => line,
+    }
+}
+
 fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
     fn read<T: DeserializeOwned>(body: &[u8]) -> Option<T> {
         serde_json::from_slice(body).ok()
@@ -117,10 +131,12 @@ fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
         api::ADD_USERS => of_new_users(&read(body)?),
         // The second request of the command, once the file is stored.
         api::BACKUP => Line::new("backup create"),
+        api::BACKUP_JOB => of_backup_job(read(body)?),
         api::DISABLE_USERS => of_leavers(&read(body)?),
         api::DRILLS => of_drill(read(body)?),
         api::HOOK_TEST => Line::new("hook test").id(&read::<TestRequest>(body)?.hook),
         api::HOOKS => of_hook(read(body)?),
+        api::IDENTITIES => of_identities(&read(body)?),
         api::INVITATIONS => of_invitation(&read(body)?, is_add),
         api::LINKS => of_link(read(body)?),
         api::ORDERS => of_order(read(body)?),
@@ -217,6 +233,11 @@ fn of_new_users(AddUsersRequest { users, links_valid_s, dry_run }: &AddUsersRequ
 fn of_leavers(DisableRequest { users, dry_run }: &DisableRequest) -> Line {
     let Line(command) = Line::new("user import --disable-missing").flag("--dry-run", *dry_run);
     Line(format!("{command} # disables {} users:", users.len())).words(users)
+}
+
+fn of_identities(IdentitiesRequest { users }: &IdentitiesRequest) -> Line {
+    let names = users.iter().map(|user| &user.name);
+    Line(format!("user import # stores the identities of {} users:", users.len())).words(names)
 }
 
 fn of_password_links(request: &LinksRequest) -> Line {

@@ -5,6 +5,7 @@
 mod access;
 mod audit;
 mod backup;
+mod backup_job;
 mod backup_notes;
 mod caller;
 mod command_line;
@@ -60,6 +61,6 @@ impl Administration for Admin {
     }
 
     async fn run_with_node(&self, services: &AdminServices) {
-        backup_notes::spread(services).await;
+        tokio::join!(backup_notes::spread(services), backup_job::replicate(services));
     }
 }

@@ -3,8 +3,8 @@
 use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_notes, drills, hook_test, hooks, links, metrics, orders, peers,
-    preflight, progress, push, retention, rooms, teams, verify,
+    access, audit, backup, backup_job, backup_notes, drills, hook_test, hooks, links, metrics,
+    orders, peers, preflight, progress, push, retention, rooms, teams, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -63,6 +63,7 @@ pub(crate) fn for_servers(state: AdminState, caller: Caller) -> Router {
 fn commands() -> Router<AdminState> {
     Router::new()
         .route(api::BACKUP, get(backup::send).post(backup_notes::confirm))
+        .route(api::BACKUP_JOB, post(backup_job::receive))
         .route(api::ORDERS, post(orders::handle))
         .route(
             api::REGISTRATION,
@@ -73,6 +74,7 @@ fn commands() -> Router<AdminState> {
         .route(api::USERS, get(users::lists::list).post(users::orders::handle))
         .route(api::ADD_USERS, post(users::adding::add))
         .route(api::DISABLE_USERS, post(users::leavers::disable))
+        .route(api::IDENTITIES, post(users::identities::set))
         .route(api::PASSWORD_LINKS, post(users::password_links::make))
         .route(api::HOOK_TEST, post(hook_test::run))
         .route(api::HOOKS, get(hooks::list).post(hooks::handle))

@@ -1,6 +1,6 @@
 //! Reads a backup from end to end, and checks that it is complete and consistent.
 
-use crate::file::{PieceKind, Reader, decode_rows};
+use crate::file::{PieceKind, Reader, decode_rows, has_first_piece};
 use crate::manifest::{Counts, Header, Trailer, unhex};
 use crate::source::count;
 use crate::{BackupError, damaged, header};
@@ -26,6 +26,20 @@ impl Checked {
     /// When the backup was made, in milliseconds of Unix time.
     pub const fn made_at_ms(&self) -> u64 {
         self.head.at_ms
+    }
+}
+
+/// Reads the header from the first bytes of a backup. Returns `None` if it needs more bytes.
+///
+/// # Errors
+/// The header is damaged, or of a newer format.
+pub fn peek_header(start: &[u8]) -> Result<Option<Header>, BackupError> {
+    if !has_first_piece(start) {
+        return Ok(None);
+    }
+    match Reader::new(start)?.piece()? {
+        (PieceKind::Head, head) => Ok(Some(header::decode(&head)?.0)),
+        _ => Err(damaged("it has no header")),
     }
 }
 

@@ -147,6 +147,13 @@ impl Writer {
     }
 }
 
+/// Whether these first bytes of a backup are enough to read or reject its first piece.
+pub(crate) fn has_first_piece(start: &[u8]) -> bool {
+    let Some(&[_kind, a, b, c, d, ref rest @ ..]) = start.get(TITLE.len()..) else { return false };
+    let length = u32::from_be_bytes([a, b, c, d]) as usize;
+    length > limits::BACKUP_PIECE || rest.len() >= length + SUM
+}
+
 pub(crate) fn encode_rows(rows: Vec<Row>) -> Bytes {
     SnapshotRows { rows, ..SnapshotRows::default() }.encode()
 }

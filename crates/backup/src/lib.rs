@@ -26,8 +26,9 @@ mod stopped;
 #[cfg(test)]
 mod tests;
 
-pub use check::{Checked, check, inspect};
+pub use check::{Checked, check, inspect, peek_header};
 pub use configuration::{MAX_CONFIGURATION, WithConfiguration};
+pub use manifest::Header;
 pub use merge::{Merge, Merged};
 pub use online::stream;
 pub use restore::{NewCluster, restore};

@@ -31,6 +31,9 @@ pub struct Header {
     pub applied: LogPosition,
     /// When it was made, in milliseconds of Unix time.
     pub at_ms: u64,
+    /// The public keys to which the cluster encrypts its nightly backups. This file may have others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backup_recipients: Vec<String>,
     pub cluster: String,
     pub cluster_name: String,
     /// The format of the state. In the file, format 7 has a special encoding: see `header`.

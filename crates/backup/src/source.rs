@@ -101,6 +101,7 @@ impl Source {
         let head = Header {
             applied: applied.into(),
             at_ms: now_ms(),
+            backup_recipients: meta.backup_recipients,
             cluster: meta.cluster.to_string(),
             cluster_name: meta.name,
             format: meta.format.0,
@@ -128,6 +129,11 @@ impl Source {
             step: Stage::History(history),
             state: state.into_iter(),
         })
+    }
+
+    /// Names keys that are newer than those in the state. Call this before the first read.
+    pub fn set_recipients(&mut self, keys: Vec<String>) {
+        self.head.backup_recipients = keys;
     }
 
     /// Returns the next bytes; `None` after the last.

@@ -294,6 +294,8 @@ async fn a_configuration_is_added_to_a_backup_without_hiding_damage() {
     };
     let plain = check(&backup[..]).unwrap();
     assert_eq!(plain.configuration, None);
+    let peeked = |end| crate::peek_header(&backup[..end]).unwrap();
+    assert_eq!((0..backup.len()).find_map(peeked).as_ref(), Some(&plain.head));
     let expected = Checked { configuration: Some(b"\0secret".to_vec()), ..plain };
     for part in (1..80).chain([backup.len()]) {
         assert_eq!(add(&backup, part).unwrap(), expected, "in parts of {part}");

@@ -41,6 +41,8 @@ pub enum Command {
     SetPassword(SetPassword),
     /// Sets who may register.
     SetRegistration(Registration),
+    /// Sets [`crate::rows::Meta::backup_recipients`]. Proposed from [`Feature::BackupRecipients`] on.
+    SetBackupRecipients(Vec<String>),
     /// Adds an invitation. No effect if it already exists, has expired, or the maximum is reached.
     Invite(Invitation),
     Send(Send),
@@ -492,6 +494,8 @@ pub struct NewUser {
     /// See [`crate::rows::Profile::full_name`].
     pub full_name: String,
     pub password_link: PasswordLink,
+    /// See [`crate::rows::Account::identity`].
+    pub identity: Vec<String>,
 }
 
 /// Uses a [`PasswordLink`] up: sets the password and logs a device in, or does neither.
@@ -538,6 +542,8 @@ pub enum UserAction {
     Revoke(Vec<DeviceId>),
     SetOperator(bool),
     SetEmergency(bool),
+    /// Replaces [`crate::rows::Account::identity`]. Needs [`Feature::Identities`].
+    SetIdentity(Vec<String>),
     /// Changes the layout of one of the bot's webhooks. Needs [`Feature::HookLayouts`].
     SetHookLayout {
         hook: DeviceId,

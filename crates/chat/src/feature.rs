@@ -81,6 +81,10 @@ pub enum Feature {
     Groups,
     /// A server keeps files of a search index, which an older version's scrub would leave behind.
     SearchIndex,
+    /// The state remembers the keys to which the nightly backups are encrypted.
+    BackupRecipients,
+    /// See [`crate::rows::Account::identity`].
+    Identities,
 }
 
 impl Feature {
@@ -98,7 +102,7 @@ impl Feature {
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
-            | Groups | SearchIndex => 8,
+            | Groups | SearchIndex | BackupRecipients | Identities => 8,
         })
     }
 }

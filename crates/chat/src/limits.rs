@@ -89,6 +89,9 @@ pub const READ_TIME: Duration = Duration::from_secs(5);
 pub const SNAPSHOT_PAGE: usize = 512 * 1024;
 /// Time for which a backup or another long admin command may make no progress.
 pub const BACKUP_TIME: Duration = Duration::from_secs(6 * 3600);
+/// Size of all public keys that a cluster remembers for its backups, in bytes. A classic key has 62,
+/// and a post-quantum key about 2,000.
+pub const BACKUP_RECIPIENTS: usize = 32 * 1024;
 /// Largest piece of a backup, in bytes. It is a page of a snapshot, which may be larger than
 /// `SNAPSHOT_PAGE` because of one value.
 pub const BACKUP_PIECE: usize = 64 * 1024 * 1024;
@@ -369,6 +372,10 @@ pub const CONVERSATIONS_PER_FRAME: usize = 64;
 /// Users that one command adds. Each gets a note in the default rooms, so they fit into
 /// [`ENTRY_MESSAGES`].
 pub const ADDED_USERS: usize = 500;
+/// Digests in an account's identity: enough for the IDs of two directories, an address and names.
+pub const IDENTITY_DIGESTS: usize = 8;
+/// Bytes of each, so that [`ADDED_USERS`] with their identities fit into a log entry.
+pub const IDENTITY_DIGEST_BYTES: usize = 32;
 /// Unused invitations. Bounded, because they are in a row that every log entry writes.
 pub const INVITATIONS: usize = 64;
 /// The longest time for which an invitation is valid.

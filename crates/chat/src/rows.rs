@@ -86,6 +86,9 @@ pub struct Meta {
     pub invitations: Vec<Invitation>,
     pub space: ClusterSpace,
     pub push: ClusterPush,
+    /// The public age keys to which the nightly backups were last encrypted. A job that has lost its
+    /// settings uses them.
+    pub backup_recipients: Vec<String>,
 }
 
 /// Who may register.
@@ -206,6 +209,9 @@ pub struct Account {
     /// Names under which a directory may still list the user, the newest last. They are not
     /// reserved.
     pub former_names: Vec<String>,
+    /// Digests by which an import recognizes the account's owner in a directory. Only the import
+    /// interprets them. Empty before [`crate::feature::Feature::Identities`].
+    pub identity: Vec<String>,
     pub password_link: PasswordLink,
     pub drill: DrillResult,
 }

@@ -101,6 +101,11 @@ impl State {
                 Command::RemoveDevice(remove) => self.remove_device(&mut changes, remove),
                 Command::SetPassword(set) => self.set_password(&mut changes, set),
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
+                Command::SetBackupRecipients(keys) => {
+                    if self.supports(Feature::BackupRecipients) {
+                        self.meta.backup_recipients.clone_from(keys);
+                    }
+                }
                 Command::Invite(invitation) => self.invite(at_ms, invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),
                 Command::Files(command) => self.change_files(&mut changes, command),

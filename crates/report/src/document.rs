@@ -143,6 +143,7 @@ fn node(rows: &[NodeReport], index: usize, judgement: &Judgement) -> Value {
         (&mut node, raft(row.fresh(), judgement.lag(rows, index)))
     {
         node.extend(raft);
+        node.insert("backup_job".to_owned(), super::backup_job::document(row));
         node.insert("gateways".to_owned(), gateways::document(rows, gateways::of(row)));
         node.insert("moved_aside".to_owned(), json!(row.fresh().map(|s| &s.old_data)));
         node.insert("push".to_owned(), push::document(row));

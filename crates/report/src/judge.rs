@@ -3,7 +3,7 @@
 
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
-use super::{FailureCause, NodeReport, gateways, indirect, paging, push, shards};
+use super::{FailureCause, NodeReport, backup_job, gateways, indirect, paging, push, shards};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
@@ -141,7 +141,8 @@ pub struct Judgement {
 
 impl Judgement {
     /// Whether a rolling restart may go on. Gateways and push may differ meanwhile, since such a
-    /// restart is the way to turn them on. It may also be the remedy for their failures.
+    /// restart is the way to turn them on. It may also be the remedy for their failures, and for
+    /// those of the backup job.
     pub fn allows_restart(&self) -> bool {
         let serves = matches!(self.verdict, Verdict::Healthy | Verdict::Degraded);
         let excused = [
@@ -151,6 +152,8 @@ impl Judgement {
             Reason::PushPaused,
             Reason::PushFailing,
             Reason::PushMissing,
+            Reason::BackupCopyFailed,
+            Reason::BackupRecipientsMissing,
         ];
         serves && self.reasons.iter().all(|reason| excused.contains(reason))
     }
@@ -382,6 +385,7 @@ fn of_node(
         reasons.insert(Reason::GatewayMissing);
     }
     reasons.extend(push::reason(rows, row));
+    reasons.extend(backup_job::reasons(row));
     let left = |until: u64| until.saturating_sub(status.now_ms);
     if status.certificate_until_ms.is_some_and(|until| left(until) < EXPIRING_MS) {
         reasons.insert(Reason::CertExpiring);

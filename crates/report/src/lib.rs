@@ -5,6 +5,7 @@
 //! nodes' events, and [`story`] tells them in words.
 
 pub mod audit;
+mod backup_job;
 pub mod columns;
 pub mod document;
 pub mod event_text;

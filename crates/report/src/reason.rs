@@ -75,6 +75,10 @@ pub enum Reason {
     PushPaused,
     /// The node's requests to a push service fail.
     PushFailing,
+    /// The command that copies the node's nightly backup elsewhere has failed.
+    BackupCopyFailed,
+    /// The node's nightly backup job has no keys, although earlier backups were encrypted.
+    BackupRecipientsMissing,
     /// The leader changes often.
     Flapping,
     /// The node's certificate expires soon, or has expired.
@@ -105,7 +109,7 @@ pub enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 47] = [
+    pub const ALL: [Self; 49] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -140,6 +144,8 @@ impl Reason {
         Self::HookPagesNobody,
         Self::PushPaused,
         Self::PushFailing,
+        Self::BackupCopyFailed,
+        Self::BackupRecipientsMissing,
         Self::Flapping,
         Self::CertExpiring,
         Self::TlsCertExpiring,
@@ -196,6 +202,8 @@ impl Reason {
             Self::HookPagesNobody => "hook_pages_nobody",
             Self::PushPaused => "push_paused",
             Self::PushFailing => "push_failing",
+            Self::BackupCopyFailed => "backup_copy_failed",
+            Self::BackupRecipientsMissing => "backup_recipients_missing",
             Self::Flapping => "flapping",
             Self::CertExpiring => "cert_expiring",
             Self::TlsCertExpiring => "tls_cert_expiring",
@@ -258,6 +266,10 @@ impl Reason {
             Self::HookPagesNobody => "an urgent webhook pages nobody: see `rustchat push status`",
             Self::PushPaused => "no phone is called until you run `rustchat push resume`",
             Self::PushFailing => "a push service fails: see `rustchat push status`",
+            Self::BackupCopyFailed => "its last backup was not copied: check backup_copy",
+            Self::BackupRecipientsMissing => {
+                "its nightly backups have no keys: set backup_recipients"
+            }
             Self::Flapping => "the leader changes often: check disks and network",
             Self::CertExpiring => "renew its key: `keys renew ID`",
             Self::TlsCertExpiring => {

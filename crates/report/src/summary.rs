@@ -44,6 +44,7 @@ pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
         }
         None => "last backup: none known".to_owned(),
     });
+    lines.extend(super::backup_job::lines(rows));
     for row in rows {
         let Some(status) = row.fresh().filter(|s| !s.old_data.is_empty()) else { continue };
         lines.push(format!(

@@ -504,6 +504,12 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::PushFailing => with_push(|push| {
             push.failing.push(FailingHost { host: "ntfy.sh".into(), why: "429\u{1b}".into() });
         }),
+        Reason::BackupCopyFailed => {
+            third(&|s| s.backup_job.get_or_insert_default().copy_failed_at_ms = Some(1))
+        }
+        Reason::BackupRecipientsMissing => {
+            third(&|s| s.backup_job.get_or_insert_default().lacks_recipients = true)
+        }
         Reason::VersionSkew => third(&|s| s.version = "0.2.0".into()),
         Reason::StorageUnavailable => vec![up(1, f), up(2, l), waiting(3)],
         Reason::DiskFull
@@ -635,6 +641,8 @@ fn a_forgotten_gateway_is_reported_and_stops_no_rolling_restart() {
                 | Reason::PushPaused
                 | Reason::PushFailing
                 | Reason::PushMissing
+                | Reason::BackupCopyFailed
+                | Reason::BackupRecipientsMissing
         );
         assert_eq!(judge(&provoked(reason)).allows_restart(), is_excused, "{reason:?}");
     }

@@ -42,6 +42,7 @@ use super::{
 };
 use crate::administration::AdminServices;
 use crate::federation::handle::Federation;
+use crate::status::backup_job::BackupJob;
 use crate::status::commits::CommitProgress;
 use crate::status::last_backup::LastBackup;
 use crate::status::old_data::{self, OldData};
@@ -498,6 +499,7 @@ impl Supervisor {
             commit_progress: CommitProgress::default(),
             gaps: Default::default(),
             search_index: indexer.status(),
+            backup_job: Arc::new(BackupJob::load(config.local_dir())),
             last_backup: LastBackup::load(config.local_dir(), config.node_id),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),

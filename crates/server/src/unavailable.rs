@@ -122,6 +122,7 @@ fn without_node(reason: Reason, mut last: Status) -> Status {
         lag_bytes: None,
         old_data: Vec::new(),
         last_backup: None,
+        backup_job: None,
         push: None,
         irc: None,
         web_urls: Vec::new(),

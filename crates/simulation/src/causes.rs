@@ -48,6 +48,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::RemoveDevice(_) => Cause::User(UserOp::RevokeDevice),
         Command::SetPassword(_) => Cause::User(UserOp::ChangePassword),
         Command::SetRegistration(_) => Cause::Admin(AdminOp::Registration),
+        Command::SetBackupRecipients(_) => Cause::Routine("BackupJob"),
         Command::Invite(_) => Cause::Admin(AdminOp::Invite),
         Command::Send(_) => Cause::User(UserOp::Write),
         Command::Marks(_) => Cause::User(UserOp::Mark),
@@ -173,7 +174,9 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::ResetWithLink { .. } => AdminOp::PasswordLink,
             UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
             UserAction::Revoke(_) => AdminOp::RevokeDevices,
-            UserAction::SetOperator(_) | UserAction::SetEmergency(_) => AdminOp::Operator,
+            UserAction::SetOperator(_)
+            | UserAction::SetEmergency(_)
+            | UserAction::SetIdentity(_) => AdminOp::Operator,
             UserAction::SetHookLayout { .. } => AdminOp::AddHook,
             UserAction::SetHookCalls { .. } => AdminOp::AddMonitor,
         }),

@@ -11,7 +11,7 @@ use std::fs;
 const SECRET: &str = "the code of the vault is 4711";
 
 /// Writes a new private key to this file, and returns it.
-fn key(site: &Site, name: &str) -> x25519::Identity {
+pub(super) fn key(site: &Site, name: &str) -> x25519::Identity {
     let key = x25519::Identity::generate();
     let text = format!("# public key: {}\n{}\n", key.to_public(), key.to_string().expose_secret());
     fs::write(site.path(name), text).unwrap();

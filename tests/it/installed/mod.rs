@@ -3,7 +3,9 @@
 
 mod backups;
 mod compressed;
+mod copies;
 mod encrypted;
+mod keys_kept;
 mod repairs;
 mod reserve;
 mod selftest;

@@ -97,3 +97,48 @@ fn backups_before_during_and_after_an_upgrade_from_0_4() {
     cluster.newest_format();
     check_backups(&cluster, Format::CURRENT.0);
 }
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn every_release_reads_a_backup_with_a_configuration() {
+    let mut cluster = Cluster::of(1);
+    cluster.node(1).runs_on(&super::V0_1_0.program());
+    cluster.start_all();
+    cluster.leader();
+    let (file, output) = create(&cluster, Path::new(PROGRAM), "backup");
+    ends(&output, 0);
+    let mut adder = rustchat_backup::WithConfiguration::new(b"settings".to_vec()).unwrap();
+    let start = adder.pass(&std::fs::read(&file).unwrap()).unwrap().to_vec();
+    std::fs::write(&file, [start, adder.finish().unwrap()].concat()).unwrap();
+    for release in [super::V0_1_0, super::V0_2_0, V0_3_0, V0_4_0] {
+        ends(&backup(&cluster, &release.program(), "verify").arg(&file).output().unwrap(), 0);
+    }
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+#[expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
+fn a_cluster_restored_from_an_encrypted_backup_of_0_4_keeps_encrypting() {
+    use age::secrecy::ExposeSecret;
+    let cluster = cluster_of(V0_4_0);
+    let key = age::x25519::Identity::generate();
+    let [key_file, file] = ["key", "old.age"].map(|name| cluster.home().join(name));
+    std::fs::write(&key_file, key.to_string().expose_secret()).unwrap();
+    let mut old = backup(&cluster, &V0_4_0.program(), "create");
+    old.args(["--admin", &cluster.admin(1).to_string(), "--out"]).arg(&file);
+    ends(&old.args(["--recipient", &key.to_public().to_string()]).output().unwrap(), 0);
+
+    let mut restored = Cluster::of(1);
+    let identity = ["--successor", "--node", "1", "--identity", key_file.to_str().unwrap()];
+    let mut command = backup(&restored, Path::new(PROGRAM), "restore");
+    command.arg(&file).args(identity).arg("--nodes").arg(restored.conf());
+    let output = command.arg("--data").arg(&restored.node(1).data).output().unwrap();
+    assert!(ends(&output, 0).contains("nightly backups stay encrypted"));
+    restored.start_all();
+    restored.leader();
+    let mut nightly = backup(&restored, Path::new(PROGRAM), "create");
+    nightly.args(["--admin", &restored.admin(1).to_string(), "--dir", "all", "--keep", "7"]);
+    let printed = ends(&nightly.output().unwrap(), 0);
+    let (made, _) = printed.split_once(": ok, encrypted").unwrap();
+    age::decrypt(&key, &std::fs::read(restored.home().join(made)).unwrap()).unwrap();
+}

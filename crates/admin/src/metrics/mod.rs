@@ -80,6 +80,7 @@ pub(crate) fn text(state: &AdminState) -> Option<String> {
         }
         let backup = seconds(admin.last_backup().at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
+        record_backup_job(&admin);
         record_gateways(&admin);
         record_push(&admin);
     }
@@ -205,6 +206,26 @@ fn record_gateways(admin: &AdminServices) {
     }
     if let Some(at_s) = certificates().filter_map(|it| it.overdue_at_s()).min() {
         gauge!("rustchat_tls_cert_overdue_timestamp_seconds").set(float(at_s));
+    }
+}
+
+fn record_backup_job(admin: &AdminServices) {
+    let now_ms = rustchat_os::clock::now_ms();
+    let job = admin.server.state.read(|r| admin.backup_job().status(&r.state, now_ms));
+    for (name, is_set, text) in [
+        (
+            "rustchat_backup_copy_failed",
+            job.copy_failed_at_ms.is_some(),
+            "Whether the last copy of a nightly backup has failed",
+        ),
+        (
+            "rustchat_backup_recipients_missing",
+            job.lacks_recipients,
+            "Whether the nightly backup job has lost its encryption keys",
+        ),
+    ] {
+        metrics::describe_gauge!(name, text);
+        gauge!(name).set(float(is_set.into()));
     }
 }
 

@@ -10,6 +10,7 @@ use axum::extract::State;
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest};
 use rustchat_chat::command::{AccountCommand, AddUsers, Command, NewUser};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::PasswordLink;
@@ -32,6 +33,7 @@ pub(crate) async fn add(
     let added = Added {
         no_default_room: Some(!server.state.read(|r| r.state.has_default_room())),
         upgraded_from_0_3: server.state.read(|r| r.state.is_from_0_3()),
+        stores_identities: server.state.read(|r| r.state.require(Feature::Identities).is_ok()),
         target: if links.is_some() { target(&admin).await } else { LinkTarget::default() },
     };
     let users = server.state.read(|r| {
@@ -89,5 +91,6 @@ fn checked(
         return Err(AdminError::malformed(text));
     };
     let full_name = user.full_name.clone();
-    Ok(NewUser { name: name.to_string(), password_hash, full_name, password_link })
+    let identity = user.identity.clone();
+    Ok(NewUser { name: name.to_string(), password_hash, full_name, password_link, identity })
 }

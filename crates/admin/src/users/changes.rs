@@ -98,6 +98,21 @@ pub(crate) async fn change(
     .await
 }
 
+/// Submits the changes of several users at once.
+pub(crate) async fn change_all(
+    server: &ServerHandle,
+    orders: &[ChangeUser],
+) -> Result<(), AdminError> {
+    let changes = orders.iter().cloned().map(AccountCommand::ChangeUser);
+    let commands: Vec<_> = changes.map(Command::Account).collect();
+    commit(server, &commands, |chat| {
+        let outcome: Option<Result<(), _>> =
+            orders.iter().map(|order| chat.user_change_outcome(order)).collect();
+        Some(outcome?.map_err(|refusal| refused(chat, refusal)))
+    })
+    .await
+}
+
 /// The push subscriptions of some users before a change that may log their devices out.
 pub(crate) struct Subscribed(Vec<(UserId, DeviceId)>);
 

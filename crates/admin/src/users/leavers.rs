@@ -1,16 +1,16 @@
 //! Disables many users at once, and finds what people who leave may still use.
 
-use super::changes::{named, refused};
+use super::changes::{change_all, named, refused};
 use super::invitations::open;
 use super::lists::title;
 use crate::caller::Operator;
-use crate::propose::{commit, current_node};
+use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
 use axum::Json;
 use axum::extract::State;
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::leavers::{Access, DisableRequest, LeftBehind};
-use rustchat_chat::command::{AccountCommand, ChangeUser, Command, UserAction};
+use rustchat_chat::command::{ChangeUser, UserAction};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::rooms::Switch;
@@ -30,14 +30,7 @@ pub(crate) async fn disable(
     let server = &admin.server;
     let orders = server.state.read(|r| orders(&r.state, &request.users))?;
     if !request.dry_run {
-        let changes = orders.iter().cloned().map(AccountCommand::ChangeUser);
-        let commands: Vec<_> = changes.map(Command::Account).collect();
-        commit(server, &commands, |chat| {
-            let outcome: Option<Result<(), _>> =
-                orders.iter().map(|order| chat.user_change_outcome(order)).collect();
-            Some(outcome?.map_err(|refusal| refused(chat, refusal)))
-        })
-        .await?;
+        change_all(server, &orders).await?;
     }
     let users: Vec<_> = orders.iter().map(|order| order.user).collect();
     Ok(Answer::of(admin.check_paging(|check| left_behind(check, &users))))

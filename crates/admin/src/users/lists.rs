@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::push::{DrillOutcome, LastDrill};
 use rustchat_admin_api::users::{ConversationEntry, Described, DeviceEntry, UserEntry, UserQuery};
 use rustchat_admin_api::{Answer, Page};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::{Device, User};
@@ -98,6 +99,7 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
         former_names: user.account.former_names.clone(),
         full_name: user.profile.full_name.clone(),
         id: user.id.to_string(),
+        identity: chat.require(Feature::Identities).is_ok().then(|| user.account.identity.clone()),
         invitation: user.account.invitation.clone(),
         last_drill: time(drill.at_ms).map(|at| LastDrill { at, outcome }),
         link_expires_at: chat.password_link(user, now_ms()).map(|link| rfc3339(link.expires_at_ms)),

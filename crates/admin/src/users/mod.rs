@@ -2,6 +2,7 @@
 
 pub(crate) mod adding;
 pub(crate) mod changes;
+pub(crate) mod identities;
 pub(crate) mod invitations;
 pub(crate) mod leavers;
 pub(crate) mod lists;

@@ -108,6 +108,7 @@ fn new_user(rng: &mut StdRng) -> NewUser {
         password_hash,
         full_name: name(rng),
         password_link: PasswordLink::default(),
+        identity: Vec::new(),
     }
 }
 
@@ -125,6 +126,7 @@ fn action(rng: &mut StdRng, device: DeviceId) -> UserAction {
         }
         4 => UserAction::Revoke(vec![device]),
         5 => UserAction::SetOperator(rng.random()),
+        6 if device.0[0].is_multiple_of(2) => UserAction::SetIdentity(vec!["mail:1f".to_owned()]),
         _ => UserAction::Enable,
     }
 }

@@ -28,3 +28,15 @@ fn a_cluster_is_from_0_3_if_it_had_format_6_and_never_7() {
         assert_eq!(loaded(state.rows()).is_from_0_3(), expected, "{formats:?}");
     }
 }
+
+#[test]
+fn backup_recipients_are_stored_only_from_format_8_on() {
+    let keys = vec!["age1key".to_owned()];
+    for (format, expected) in [(7, &[][..]), (8, &keys)] {
+        let mut state = State::default();
+        state.apply(0, &founded().1);
+        let set = Command::SetBackupRecipients(keys.clone());
+        state.apply(0, &[Command::SetFormat(Format(format)), set]);
+        assert_eq!(loaded(state.rows()).meta().backup_recipients, expected);
+    }
+}

@@ -318,6 +318,23 @@ fn a_room_with_a_hook_outlives_its_members() {
 }
 
 #[test]
+fn an_identity_is_bounded_and_ends_when_the_account_is_deleted_or_gives_up_its_name() {
+    let set = |digest: &str, count| UserAction::SetIdentity(vec![digest.to_owned(); count]);
+    assert_eq!(change(&mut team(Format(7)), 2, set("a", 1)), Err(Refusal::OldServers));
+    for end in [UserAction::Delete, UserAction::Rename("robert-old".into())] {
+        let mut state = team(Format::CURRENT);
+        assert_eq!(change(&mut state, 2, set("a", 9)), Err(Refusal::NotAllowed));
+        assert_eq!(change(&mut state, 2, set(&"a".repeat(33), 1)), Err(Refusal::NotAllowed));
+        for action in [set("a", 1), UserAction::Rename("robert".into()), UserAction::Disable] {
+            change(&mut state, 2, action).unwrap();
+            assert_eq!(state.user(user(2)).unwrap().account.identity, ["a"]);
+        }
+        change(&mut state, 2, end).unwrap();
+        assert!(state.user(user(2)).unwrap().account.identity.is_empty());
+    }
+}
+
+#[test]
 fn an_account_has_the_facts_for_an_import_only_from_their_format_on() {
     for format in [Format(6), Format::CURRENT] {
         let is_supported = format.supports(Feature::Leavers);

@@ -128,6 +128,7 @@ impl State {
             }),
             UserAction::SetOperator(on) => user.account.operator == *on,
             UserAction::SetEmergency(on) => user.account.emergency == *on,
+            UserAction::SetIdentity(identity) => user.account.identity == *identity,
             UserAction::SetHookLayout { hook, layout } => {
                 self.owner(*hook) == Some(user.id) && self.hook_layout(*hook) == Some(*layout)
             }
@@ -155,6 +156,7 @@ impl State {
                 Err(Refusal::NoSuchDevice)
             }
             UserAction::SetEmergency(_) => self.require(Feature::Leavers),
+            UserAction::SetIdentity(identity) => self.check_identity(identity),
             UserAction::SetHookLayout { hook, .. } | UserAction::SetHookCalls { hook, .. }
                 if !is_own(hook) || self.hook_layout(*hook).is_none() =>
             {
@@ -166,6 +168,13 @@ impl State {
             }
             _ => Ok(()),
         }
+    }
+
+    pub(crate) fn check_identity(&self, identity: &[String]) -> Result<(), Refusal> {
+        self.require(Feature::Identities)?;
+        let fits = identity.len() <= limits::IDENTITY_DIGESTS
+            && identity.iter().all(|digest| digest.len() <= limits::IDENTITY_DIGEST_BYTES);
+        if fits { Ok(()) } else { Err(Refusal::NotAllowed) }
     }
 
     fn add_bot(&mut self, changes: &mut Changes, name: &str, after: u64) {
@@ -219,6 +228,7 @@ impl State {
                 if !user.is_active() {
                     // A disabled user is renamed to give the name to somebody else.
                     user.account.former_names.clear();
+                    user.account.identity.clear();
                 } else if self.supports(Feature::Leavers) {
                     let former = user.name.to_string();
                     limits::push(&mut user.account.former_names, former, limits::FORMER_NAMES);
@@ -239,6 +249,7 @@ impl State {
                 user.account.was_operator = !on && self.supports(Feature::Leavers);
             }
             UserAction::SetEmergency(on) => user.account.emergency = *on,
+            UserAction::SetIdentity(identity) => user.account.identity.clone_from(identity),
             UserAction::SetHookLayout { hook, layout } => {
                 self.set_hook_layout(changes, *hook, *layout);
             }

@@ -42,6 +42,9 @@ impl State {
             if new.password_link != PasswordLink::default() {
                 self.require(Feature::PasswordLinks)?;
             }
+            if !new.identity.is_empty() {
+                self.check_identity(&new.identity)?;
+            }
             if !names.insert(self.free_name(&new.name)?) {
                 return Err(Refusal::NameTaken);
             }
@@ -58,7 +61,11 @@ impl State {
             let id = self.next_user();
             let user = User {
                 password_hash: new.password_hash.clone(),
-                account: Account { password_link: new.password_link, ..Account::default() },
+                account: Account {
+                    password_link: new.password_link,
+                    identity: new.identity.clone(),
+                    ..Account::default()
+                },
                 profile: Profile { full_name: new.full_name.clone(), ..Profile::default() },
                 ..User::new(id, name, self.meta.last_at_ms)
             };

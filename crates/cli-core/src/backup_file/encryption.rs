@@ -12,15 +12,44 @@ use std::sync::Arc;
 
 /// The private keys that decrypt a backup. `age` calls them identities.
 #[derive(Clone, Default)]
-pub struct Identities(Vec<Arc<dyn Identity + Send + Sync>>);
+pub struct Identities {
+    keys: Vec<Key>,
+}
+
+#[derive(Clone)]
+struct Key {
+    private: Arc<dyn Identity + Send + Sync>,
+    public: String,
+}
+
+impl From<x25519::Identity> for Key {
+    fn from(key: x25519::Identity) -> Self {
+        Self { public: key.to_public().to_string(), private: Arc::new(key) }
+    }
+}
+
+impl From<pq::Identity> for Key {
+    fn from(key: pq::Identity) -> Self {
+        Self { public: key.to_public().to_string(), private: Arc::new(key) }
+    }
+}
 
 impl Identities {
     pub fn read(files: &[PathBuf]) -> Result<Self, Failure> {
         let mut all = Vec::new();
         for file in files {
-            all.extend(read_identities(file)?.into_iter().map(Arc::from));
+            all.extend(read_identities(file)?);
         }
-        Ok(Self(all))
+        Ok(Self { keys: all })
+    }
+
+    /// The public keys of those identities that decrypt a file; none if it is not encrypted.
+    pub fn opening(&self, file: &Path) -> Vec<String> {
+        let opens = |key: &&Key| {
+            let own = Self { keys: vec![(*key).clone()] };
+            File::open(file).is_ok_and(|file| own.decrypt(io::BufReader::new(file)).is_ok())
+        };
+        self.keys.iter().filter(opens).map(|key| key.public.clone()).collect()
     }
 
     pub(super) fn decrypt(
@@ -33,17 +62,17 @@ impl Identities {
                 "it is encrypted with a passphrase: use `age --decrypt` first",
             ));
         }
-        if self.0.is_empty() {
+        if self.keys.is_empty() {
             return Err(Failure::usage(
                 "it is encrypted: name the private key with --identity FILE",
             ));
         }
-        let identities = self.0.iter().map(|identity| &**identity as &dyn Identity);
+        let identities = self.keys.iter().map(|key| &*key.private as &dyn Identity);
         Ok(Box::new(decryptor.decrypt(identities).map_err(failure)?))
     }
 }
 
-fn read_identities(file: &Path) -> Result<Vec<Box<dyn Identity + Send + Sync>>, Failure> {
+fn read_identities(file: &Path) -> Result<Vec<Key>, Failure> {
     let wrong = |why: &dyn std::fmt::Display| {
         Failure::usage(format!("--identity {}: {why}", file.display()))
     };
@@ -55,9 +84,13 @@ fn read_identities(file: &Path) -> Result<Vec<Box<dyn Identity + Send + Sync>>, 
     let (text, _, _) = encoding_rs::UTF_8.decode(&bytes);
     let text: String = text.lines().flat_map(|line| [line.trim(), "\n"]).collect();
     let advice = "it must be a file from `age-keygen`, with a line AGE-SECRET-KEY-…";
-    let parsed = IdentityFile::from_buffer(text.as_bytes());
-    let parsed = parsed.map_err(|why| wrong(&format!("{why}; {advice}")))?;
-    let identities = parsed.into_identities().map_err(|why| wrong(&why))?;
+    // This finds the wrong lines, but does not give the public keys.
+    IdentityFile::from_buffer(text.as_bytes()).map_err(|why| wrong(&format!("{why}; {advice}")))?;
+    let key = |line: &str| {
+        let classic = line.parse::<x25519::Identity>().ok().map(Key::from);
+        classic.or_else(|| line.parse::<pq::Identity>().ok().map(Key::from))
+    };
+    let identities: Vec<Key> = text.lines().filter_map(key).collect();
     if identities.is_empty() { Err(wrong(&advice)) } else { Ok(identities) }
 }
 
@@ -77,7 +110,7 @@ pub struct Encrypter {
     writer: StreamWriter<File>,
     /// A further recipient's key, which exists only in this process: with it, the file is verified
     /// although the private keys of the others are not on this machine.
-    own: Arc<dyn Identity + Send + Sync>,
+    own: Key,
 }
 
 impl Encrypter {
@@ -86,14 +119,14 @@ impl Encrypter {
             recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
         // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
         let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
-        let own: Arc<dyn Identity + Send + Sync> = if is_post_quantum {
+        let own = if is_post_quantum {
             let own = pq::Identity::generate();
             all.push(Box::new(own.to_public()));
-            Arc::new(own)
+            Key::from(own)
         } else {
             let own = x25519::Identity::generate();
             all.push(Box::new(own.to_public()));
-            Arc::new(own)
+            Key::from(own)
         };
         let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));
         let encryptor = encryptor.map_err(|why| Failure::usage(format!("--recipient: {why}")))?;
@@ -107,7 +140,7 @@ impl Encrypter {
     /// Returns a key that decrypts the file.
     pub fn finish(self) -> io::Result<Identities> {
         self.writer.finish()?;
-        Ok(Identities(vec![self.own]))
+        Ok(Identities { keys: vec![self.own] })
     }
 }
 

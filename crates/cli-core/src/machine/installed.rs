@@ -5,10 +5,13 @@ use super::setting_args::SettingArgs;
 use super::unit::Unit;
 use crate::config::dirs::keys_beside;
 use crate::config::founded::{self, Founded, absolute};
-use crate::config::settings::{DEFAULT_FILE, Given, Origin, Settings, Sources, variable};
+use crate::config::settings::{
+    BackupSettings, DEFAULT_FILE, Given, Origin, Settings, Sources, variable,
+};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::outcome::Failure;
 use rustchat_chat::ids::NodeId;
+use rustchat_net::socket::is_missing;
 use rustchat_wire::message::host_port;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -47,7 +50,12 @@ impl Machine {
         Self::configured_by(None, given)
     }
 
-    /// The same with the value of `--config`.
+    /// The server that is installed here, whatever cluster the command is about.
+    pub(crate) fn installed() -> Result<Self, Failure> {
+        Self::of(None, &sources(None), Applies::Always)
+    }
+
+    /// Like [`Self::find`], with the value of `--config`.
     pub(crate) fn configured_by(
         config: Option<&Path>,
         given: Option<&Path>,
@@ -104,15 +112,26 @@ impl Machine {
         Ok(own_node::find(nodes, given.or(self.setting(|s| &s.node)), &own_node::System)?)
     }
 
+    /// Like [`Self::own`], but only if the configuration tells without a DNS lookup.
+    pub(crate) fn configured_node(&self) -> Option<Node> {
+        // A pipe could not be read a second time.
+        let file = self.file.as_deref().filter(|file| file.is_file())?;
+        let nodes = config::read(file).ok()?.nodes;
+        let given = self.setting(|s| &s.node);
+        let is_only_one = nodes.len() == 1 && self.settings.is_some();
+        nodes.into_iter().find(|node| match (given, node.listen.parse::<IpAddr>()) {
+            (Some(node_id), _) => node.node_id == node_id,
+            (None, Ok(ip)) if ip.is_unspecified() => is_only_one,
+            (None, Ok(ip)) => !is_missing(ip),
+            (None, Err(_)) => false,
+        })
+    }
+
     /// The client address of this machine's server, or of the first one if it has none or several.
     pub fn own_address(&self) -> Result<String, Failure> {
         let nodes = self.nodes()?;
         match self.own(&nodes, None) {
-            // `host` may be the address of a router, which does not forward from the inside.
-            Ok(own) => Ok(match own.listen.parse() {
-                Ok(ip) => SocketAddr::new(reachable(ip), own.client).to_string(),
-                Err(_) => host_port(&own.listen, own.client),
-            }),
+            Ok(own) => Ok(local_client_address(own)),
             Err(why) => {
                 nodes.nodes.first().map(|first| host_port(&first.host, first.client)).ok_or(why)
             }
@@ -138,6 +157,26 @@ impl Machine {
             value: nodes.store.clone(),
             origin: config::nodes_origin(self.file.as_deref(), None, "store"),
         }))
+    }
+
+    /// The settings of the nightly backup job; `None` if no configuration file applies. Fails if the
+    /// file has one that cannot be used. An error in another setting must not stop the backups.
+    pub fn backup(&self) -> Result<Option<BackupSettings>, Failure> {
+        let Some(settings) = &self.settings else { return Ok(None) };
+        let text = settings.file.as_ref().and_then(|file| std::fs::read_to_string(file).ok());
+        let BackupSettings { recipients, compress, copy } = &settings.backup;
+        let is_lost = |line: &str| match line.split('=').next().unwrap_or_default().trim() {
+            "backup_recipients" => recipients.origin == Origin::Default,
+            "backup_compress" => compress.origin == Origin::Default,
+            "backup_copy" => copy.origin == Origin::Default,
+            misspelled => misspelled.starts_with("backup"),
+        };
+        if !self.errors.iter().all(is_of_credential)
+            && text.unwrap_or_default().lines().any(is_lost)
+        {
+            return Err(self.errors.clone().into());
+        }
+        Ok(Some(settings.backup.clone()))
     }
 
     /// Fails if the settings are those of another `nodes.conf`, and no variable names the data.
@@ -238,6 +277,11 @@ pub fn sources(config: Option<&Path>) -> Sources {
     sources
 }
 
+/// The settings of backups that variables give.
+pub fn backup_variables() -> BackupSettings {
+    Sources { file: Some("/dev/null".into()), ..sources(None) }.load_valid().0.backup
+}
+
 /// Only the variables that tell `serve` where its data is.
 fn location_variables(sources: &Sources) -> Sources {
     let names = ["node", "data", "store", "store_file", "keys"].map(variable);
@@ -268,10 +312,22 @@ pub(crate) fn given_or_here(given: Option<PathBuf>) -> Option<PathBuf> {
     given.or_else(|| Some(PathBuf::from("nodes.conf")).filter(|here| here.is_file()))
 }
 
+/// The client address of a server for its own machine. `host` may be the address of a router, which
+/// does not forward from the inside.
+pub(crate) fn local_client_address(node: &Node) -> String {
+    match node.listen.parse() {
+        Ok(ip) => SocketAddr::new(reachable(ip), node.client).to_string(),
+        Err(_) => host_port(&node.listen, node.client),
+    }
+}
+
 /// The address at which this machine reaches its own listener on `ip`.
 pub fn reachable(ip: IpAddr) -> IpAddr {
     match ip {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) if is_missing(Ipv6Addr::LOCALHOST.into()) => {
+            Ipv4Addr::LOCALHOST.into()
+        }
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
         other => other,
     }

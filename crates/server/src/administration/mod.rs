@@ -8,6 +8,7 @@ mod state;
 
 pub use crate::files::FileError;
 pub use crate::presence::Recipients;
+pub use crate::status::backup_job::{BackupJob, JobRecord};
 pub use crate::status::last_backup::LastBackup;
 pub use crate::status::paging::PagingCheck;
 pub use crate::status::readiness::span;

@@ -9,6 +9,7 @@ use crate::login_limits::passwords::HashQueue;
 use crate::presence::{Presence, Recipients};
 use crate::push::Pusher;
 use crate::shards::Shards;
+use crate::status::backup_job::BackupJob;
 use crate::status::last_backup::LastBackup;
 use crate::status::paging::PagingCheck;
 use crate::status::{self, StatusReporter};
@@ -43,6 +44,10 @@ impl AdminServices {
 
     pub fn last_backup(&self) -> &LastBackup {
         &self.reporter.last_backup
+    }
+
+    pub fn backup_job(&self) -> &Arc<BackupJob> {
+        &self.reporter.backup_job
     }
 
     pub fn gateways(&self) -> Vec<GatewayStatus> {

@@ -1,5 +1,6 @@
 //! Builds this server's status, and the answer that names the leader.
 
+pub(crate) mod backup_job;
 pub(crate) mod commits;
 mod gap_cache;
 pub(crate) mod last_backup;
@@ -17,6 +18,7 @@ use crate::push::Pusher;
 use crate::shards::Shards;
 use crate::succession::is_copy;
 use crate::web::urls::WebUrls;
+use backup_job::BackupJob;
 use bytes::Bytes;
 use commits::CommitProgress;
 use gap_cache::GapCache;
@@ -54,6 +56,7 @@ pub(crate) struct StatusReporter {
     pub counts: Arc<MessageCounts>,
     pub commit_progress: CommitProgress,
     pub last_backup: LastBackup,
+    pub backup_job: Arc<BackupJob>,
     pub old_data: Arc<OldData>,
     pub public_certificates: Vec<Arc<PublicCertificate>>,
     pub gateways: Arc<GatewayReporter>,
@@ -175,6 +178,9 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         lag_bytes: Some(node.lag.bytes),
         old_data: reporter.old_data.names(),
         last_backup: reporter.last_backup.newest(),
+        backup_job: Some(
+            reporter.server.state.read(|r| reporter.backup_job.status(&r.state, now_ms())),
+        ),
         irc: reporter.irc_gateway.map(|address| irc_server(&reporter.server, address)),
         web_urls: reporter.web_urls.own(),
         gateways: reporter.gateways.statuses(),

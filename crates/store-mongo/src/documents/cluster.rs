@@ -24,6 +24,7 @@ document!(Meta {
     space: Sparse,
     push: Sparse,
     upgraded_from_0_3: Sparse,
+    backup_recipients: Sparse,
 });
 
 document!(Invitation {

@@ -31,6 +31,7 @@ document!(Account {
     emergency: Sparse,
     was_operator: Sparse,
     former_names: Sparse,
+    identity: Sparse,
     drill: Sparse,
 });
 

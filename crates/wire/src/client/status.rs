@@ -67,6 +67,7 @@ conversion!(struct Status = pb::Status {
     web_urls,
     gateways: _,
     last_backup: _,
+    backup_job: _,
     push: _,
     search_index: _,
 } except { links: Vec::new() });

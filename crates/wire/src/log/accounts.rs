@@ -34,6 +34,7 @@ conversion!(struct NewUser = pb::NewUser {
     password_hash,
     full_name,
     password_link: unless_default,
+    identity,
 });
 conversion!(struct PasswordLink = pb::PasswordLink {
     code_hash: fixed("hash of a link"),
@@ -64,9 +65,11 @@ conversion!(enum UserAction = Action {
 } to_pb {
     Self::Disable => Action::Enabled(false),
     Self::Enable => Action::Enabled(true),
+    Self::SetIdentity(digests) => Action::Identity(pb::SetIdentity { digests: digests.clone() }),
 } from_pb {
     Action::Enabled(false) => Self::Disable,
     Action::Enabled(true) => Self::Enable,
+    Action::Identity(identity) => Self::SetIdentity(identity.digests),
 });
 
 conversion!(struct Erase = pb::EraseMessages {
@@ -115,6 +118,7 @@ conversion!(struct Account = pb::AccountRow {
     emergency,
     was_operator,
     former_names,
+    identity,
     drill: unless_default,
 });
 conversion!(numbers UserStatus, "status of a user" {

@@ -25,6 +25,7 @@ conversion!(enum Command = Kind {
     RemoveDevice(remove: _) = RemoveDevice,
     SetPassword(set: _) = SetPassword,
     SetRegistration(registration: _) = SetRegistration(pb::SetRegistration),
+    SetBackupRecipients(keys) = BackupRecipients(pb::SetBackupRecipients),
     Invite(invitation: _) = Invite,
     Files(command: _) = Files,
     Space(command: _) = Space,

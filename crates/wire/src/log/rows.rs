@@ -16,6 +16,7 @@ conversion!(struct Meta = pb::MetaRow {
     format: _,
     format_since_ms,
     upgraded_from_0_3,
+    backup_recipients,
     last_user,
     last_conversation,
     last_at_ms,

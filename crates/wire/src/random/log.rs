@@ -44,7 +44,7 @@ pub fn command(rng: &mut StdRng) -> Command {
     let after = rng.random();
     let by = session_ref(rng);
     let change = ChangeId(rng.random());
-    match rng.random_range(0..18) {
+    match rng.random_range(0..19) {
         0 => Command::InitCluster { cluster: cluster(rng), name: text(rng) },
         1 => {
             let name = text(rng);
@@ -103,6 +103,7 @@ pub fn command(rng: &mut StdRng) -> Command {
         14 => Command::Space(space::command(rng)),
         15 => Command::Shards(space::shard_command(rng)),
         16 => attributes::command(rng),
+        17 => Command::SetBackupRecipients(list(rng, 0, text)),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
 }
@@ -164,6 +165,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
                 password_hash: text(rng),
                 full_name: text(rng),
                 password_link: some(rng, password_link).unwrap_or_default(),
+                identity: list(rng, 0, text),
             };
             AccountCommand::AddUsers(AddUsers { after: version, users: list(rng, 0, new) })
         }
@@ -205,6 +207,7 @@ fn user_action(rng: &mut StdRng) -> UserAction {
         }
         4 => UserAction::ResetPassword { password_hash: text(rng), keep_devices: rng.random() },
         5 => UserAction::Revoke(list(rng, 0, device)),
+        6 if rng.random() => UserAction::SetIdentity(list(rng, 0, text)),
         6 => UserAction::SetEmergency(rng.random()),
         7 if rng.random() => {
             UserAction::SetHookCalls { hook: device(rng), calls: Box::new(push_log::calls(rng)) }
@@ -306,6 +309,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         format: Format(rng.random()),
         format_since_ms: rng.random(),
         upgraded_from_0_3: rng.random(),
+        backup_recipients: list(rng, 0, text),
         last_user: rng.random(),
         last_conversation: rng.random(),
         last_at_ms: rng.random(),
@@ -330,6 +334,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         emergency: rng.random(),
         was_operator: rng.random(),
         former_names: list(rng, 0, text),
+        identity: list(rng, 0, text),
         drill: some(rng, push_log::drill).unwrap_or_default(),
     };
     rows::User {

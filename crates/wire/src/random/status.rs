@@ -7,9 +7,9 @@ use crate::code::{
     LinkTrust, Role,
 };
 use crate::status::{
-    BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, HolderView,
-    LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus, SearchIndexStatus,
-    ShardStatus, SpaceStatus, Status, Undelivered,
+    BackupJobStatus, BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus,
+    HolderView, LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus,
+    SearchIndexStatus, ShardStatus, SpaceStatus, Status, Undelivered,
 };
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -250,6 +250,13 @@ pub(super) fn status(rng: &mut StdRng) -> Status {
             bytes: rng.random(),
             unindexed: rng.random(),
             obstacle: text(rng),
+        }),
+        backup_job: some(rng, |rng| BackupJobStatus {
+            is_encrypted: rng.random(),
+            lacks_recipients: rng.random(),
+            copied_at_ms: some(rng, number),
+            copy_failed_at_ms: some(rng, number),
+            copy_failure: text(rng),
         }),
         last_backup: some(rng, |rng| BackupNote { at_ms: number(rng), node_id: node_id(rng) }),
     }

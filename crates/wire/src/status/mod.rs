@@ -1,5 +1,6 @@
 //! [`Status`], a server's report about itself, and its parts by subject.
 
+mod backup;
 mod consensus;
 mod gateways;
 mod links;
@@ -10,6 +11,7 @@ mod server;
 mod shards;
 mod space;
 
+pub use backup::BackupJobStatus;
 pub use consensus::{Elections, Event, LastLeader, MemberView, PeerView};
 pub use gateways::{GatewayProblem, GatewayStatus};
 pub use links::{LinkView, Undelivered};

@@ -117,6 +117,8 @@ pub struct Status {
     pub gateways: Vec<GatewayStatus>,
     /// The newest that the server knows of, from any server.
     pub last_backup: Option<BackupNote>,
+    /// `None` from versions up to 0.4, and while the server waits for its database.
+    pub backup_job: Option<super::BackupJobStatus>,
     /// `None` from versions without push, and while the server waits for its database.
     pub push: Option<PushStatus>,
     /// `None` from versions without one, and in the first second after a start.

@@ -1,11 +1,13 @@
 //! Arguments of `rustchat backup`.
 
-use clap::builder::FalseyValueParser;
+use clap::builder::{FalseyValueParser, NonEmptyStringValueParser};
 use clap::{Args, Subcommand};
 use rustchat_backup::BackupRequest;
+use rustchat_chat::text::units;
 use rustchat_cli_core::machine::data_location::{DataLocationArgs, StoreLocationArgs};
 use rustchat_cli_core::shared_args::AdminArgs;
 use std::path::PathBuf;
+use std::time::Duration;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum BackupCommand {
@@ -83,7 +85,8 @@ pub struct CreateArgs {
     /// Output file, which must not already exist
     #[arg(long, value_name = "FILE", required_unless_present = "dir")]
     pub out: Option<PathBuf>,
-    /// Output directory. The file is named after the cluster and the current time
+    /// Output directory. The file is named after the cluster and the current time. On a server, the
+    /// settings backup_recipients, backup_compress and backup_copy apply
     #[arg(long, value_name = "DIR", conflicts_with = "out")]
     pub dir: Option<PathBuf>,
     /// Rotate backups: once the new backup is verified, keep only this many of the cluster's
@@ -94,6 +97,18 @@ pub struct CreateArgs {
     /// RUSTCHAT_BACKUP_RECIPIENTS]
     #[arg(long, value_name = "age1…")]
     pub recipient: Vec<String>,
+    /// Do not encrypt this backup, even if the cluster's nightly backups are encrypted
+    #[arg(long, conflicts_with = "recipient")]
+    pub no_encryption: bool,
+    /// Shell command that copies the backup elsewhere, or `off`. It gets the paths of the file and
+    /// of --dir in RUSTCHAT_BACKUP_FILE and RUSTCHAT_BACKUP_DIR [env: RUSTCHAT_BACKUP_COPY]
+    #[arg(long, value_name = "COMMAND", conflicts_with = "out")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    pub copy: Option<String>,
+    /// Time after which the copy command is killed and counts as failed
+    #[arg(long, value_name = "DURATION", env = "RUSTCHAT_BACKUP_COPY_TIMEOUT")]
+    #[arg(default_value = "6h", value_parser = time_limit)]
+    pub copy_timeout: Duration,
     /// Compress the backup with zstd. Versions up to 0.4 can read it only after `zstd --decompress`
     #[arg(long, env = "RUSTCHAT_BACKUP_COMPRESS", value_parser = FalseyValueParser::new())]
     pub compress: bool,
@@ -118,6 +133,12 @@ pub struct CreateArgs {
     pub location: StoreLocationArgs,
     #[command(flatten)]
     pub admin: AdminArgs,
+}
+
+fn time_limit(text: &str) -> Result<Duration, String> {
+    let limit = units::duration(text)?;
+    let is_valid = !limit.is_zero() && limit <= Duration::from_hours(7 * 24);
+    if is_valid { Ok(limit) } else { Err("write a time above 0 and up to 7d".to_owned()) }
 }
 
 impl CreateArgs {

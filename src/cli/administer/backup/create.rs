@@ -2,17 +2,19 @@
 //! it to its final name.
 
 use super::args::CreateArgs;
+use super::copy::CopyCommand;
+use super::plan::{KEYS_ADVICE, Plan};
 use super::report::{document, print_verdict};
 use super::rotation::Encoding;
 use super::target::BackupFile;
-use super::{fetch, rotation};
-use rustchat_admin_api::{BACKUP, Empty, Request, ResultCode};
-use rustchat_backup::of_stopped;
+use super::{fetch, notify, rotation};
+use rustchat_admin_api::backup_job::{CopyState, JobReport};
+use rustchat_backup::{Header, of_stopped, peek_header};
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::text::printable;
 use rustchat_cli_core::backup_file::verify;
-use rustchat_cli_core::connection::api::{endpoints, read};
-use rustchat_cli_core::connection::error::Error;
-use rustchat_cli_core::connection::http::{self, Endpoint};
+use rustchat_cli_core::connection::api::endpoints;
+use rustchat_cli_core::connection::http::Endpoint;
 use rustchat_cli_core::connection::selection::{Need, select};
 use rustchat_cli_core::console::json::print_json_line;
 use rustchat_cli_core::console::output::{print_line, warn};
@@ -25,58 +27,37 @@ use rustchat_cli_core::machine::reserve::{Reserve, local_data};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_cli_core::runtime::wait_for;
 use rustchat_os::priority::lower_priority_moderately;
+use rustchat_server::administration::BackupJob;
 use rustchat_store::check::DataLocation;
 use rustchat_store::embedded;
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-/// Recipients separated by commas or spaces, for the nightly timer.
-const RECIPIENTS_VARIABLE: &str = "RUSTCHAT_BACKUP_RECIPIENTS";
-
 pub(super) fn run(args: &CreateArgs) -> Outcome {
     let dir = args.dir.clone().unwrap_or_default();
     DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(|why| failed(&dir, &why))?;
-    let recipients = recipients(args);
-    let unnamed = dir.join(rotation::UNNAMED);
+    let plan = Plan::new(args)?;
     let stopped = args.is_of_stopped().then(|| stopped(args)).transpose()?;
     let location = stopped.as_ref().map(|server| &server.location);
     let reserve = reserve(args, args.out.as_ref().unwrap_or(&dir), location);
     // Before the backup, which may need their space.
     let mut deleted =
         if args.keep.is_some() { rotation::delete_abandoned(&dir)? } else { Vec::new() };
-    let mut target = BackupFile::new(
-        args.out.as_ref().unwrap_or(&unnamed),
-        args.compress,
-        &recipients,
-        reserve,
-    )?;
-    // The configuration has private keys and passwords.
-    if args.dir.is_some()
-        && !recipients.is_empty()
-        && !args.admin.is_remote()
-        && let Some(configuration) = None
-    {
-        target.add_configuration(configuration);
-    }
-    let server = if let Some(StoppedServer { location, node_id }) = stopped {
-        let _owner = KeepOwner::of_data(&location);
-        wait_for(with_store(&location, node_id, async |store| {
-            let mut source = of_stopped(store, args.request()).await?;
-            while let Some(bytes) = source.next().await? {
-                target.write(&bytes)?;
-            }
-            Ok(())
-        }))?;
-        None
+    let unnamed = dir.join(rotation::UNNAMED);
+    let target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), plan.compress, reserve)?;
+    let mut download = Download::new(&plan, &dir, target)?;
+    if let Some(stopped) = stopped {
+        from_stopped(args, stopped, &mut download)?;
     } else {
         // The server is usually on this machine.
         lower_priority_moderately();
-        let Some(server) = wait_for(from_running(args, &mut target))? else {
+        if !wait_for(from_running(args, &mut download))? {
             return Ok(End::NoAnswer);
-        };
-        Some(server)
-    };
+        }
+    }
+    let Download { mut target, server, .. } = download;
+    let encoding = target.encoding();
     let verified = target.finish().and_then(|own_key| verify(target.part(), &own_key));
     let checked = verified.map(|file| file.checked).map_err(|why| {
         // The server stopped or the connection broke during the transfer. The server's data is not
@@ -84,7 +65,6 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         let is_cut = server.is_some() && why.kind == Kind::Data;
         if is_cut { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
-    let encoding = Encoding { is_compressed: args.compress, is_encrypted: !recipients.is_empty() };
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
     let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), encoding));
     let file = args.out.clone().unwrap_or_else(named);
@@ -94,12 +74,18 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         let encrypted = if encoding.is_encrypted { ", encrypted" } else { "" };
         print_verdict(&file, &format!("ok{compressed}{encrypted}"), &checked)?;
     }
-    // A stale backup may lack any number of messages, so it does not silence the alert.
-    if !checked.head.stale
-        && let Some(server) = server
-    {
-        wait_for(confirm(&server))?;
+    if args.dir.is_some() {
+        warn_of_encryption(&plan, &checked.head, encoding);
     }
+    let own_server = server.as_ref().filter(|_| plan.is_job);
+    wait_for(async {
+        // A stale backup may lack any number of messages, so it does not silence the alert.
+        if let Some(server) = server.as_ref().filter(|_| !checked.head.stale) {
+            notify::confirm(server).await;
+        }
+        notify::report(own_server, report_before_copy(&plan, encoding)).await;
+        Ok(())
+    })?;
     match args.keep {
         Some(_) if checked.head.stale => {
             warn("this backup may lack messages that earlier ones have, so none is deleted");
@@ -109,17 +95,112 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         None => {}
     }
     let deleted = deleted.iter().map(|old| old.display().to_string());
+    if !args.json {
+        for old in deleted.clone() {
+            print_line(&format!("{old}: deleted"))?;
+        }
+    }
+    if let Some(command) = &plan.copy {
+        wait_for(copy(command, &dir, &file, own_server))?;
+    }
     if args.json {
         let mut document = document(&file, &checked);
         document["deleted"] = deleted.collect();
         document["compressed"] = encoding.is_compressed.into();
         document["encrypted"] = encoding.is_encrypted.into();
+        document["copied"] = plan.copy.is_some().into();
         return print_json_line(document);
     }
-    for old in deleted {
-        print_line(&format!("{old}: deleted"))?;
+    match plan.copy {
+        Some(_) => print_line(&format!("{}: copied", file.display())),
+        None => Ok(End::Done),
     }
-    Ok(End::Done)
+}
+
+/// A backup on its way into the temporary file.
+struct Download<'a> {
+    plan: &'a Plan,
+    dir: &'a Path,
+    target: BackupFile,
+    /// The first bytes, while the recipients depend on a header that is not complete yet.
+    held: Option<Vec<u8>>,
+    /// The job has no keys, and must not write an unencrypted backup.
+    lacks_keys: bool,
+    /// The running server that sent the backup.
+    server: Option<Endpoint>,
+}
+
+impl<'a> Download<'a> {
+    fn new(plan: &'a Plan, dir: &'a Path, target: BackupFile) -> Result<Self, Failure> {
+        let mut download = Self { plan, dir, target, held: None, lacks_keys: false, server: None };
+        match plan.recipients() {
+            Some(recipients) => download.encrypt(recipients)?,
+            None => download.held = Some(Vec::new()),
+        }
+        Ok(download)
+    }
+
+    fn encrypt(&mut self, recipients: &[String]) -> Result<(), Failure> {
+        let configuration = || {
+            self.plan.is_of_installed.then(rustchat_setup::configuration::of_this_server).flatten()
+        };
+        self.target.encrypt(recipients, configuration)
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        let Some(held) = &mut self.held else { return self.target.write(bytes) };
+        held.extend_from_slice(bytes);
+        let Some(head) = peek_header(held)? else { return Ok(()) };
+        let recipients = self.plan.inherited(&head, self.dir);
+        self.lacks_keys = recipients.as_ref().is_err_and(|why| why.kind == Kind::Refused);
+        self.encrypt(recipients?)?;
+        self.target.write(&self.held.take().unwrap_or_default())
+    }
+}
+
+fn warn_of_encryption(plan: &Plan, head: &Header, encoding: Encoding) {
+    if !plan.has_chosen_keys() && !head.backup_recipients.is_empty() {
+        warn(&match encoding.is_encrypted {
+            true => format!(
+                "backup_recipients is not set, so this backup is encrypted to the keys of the \
+                 earlier ones, {}. {KEYS_ADVICE}",
+                printable(&head.backup_recipients.join(", "))
+            ),
+            false => "this backup is not encrypted, unlike the cluster's nightly backups: add \
+                      --recipient or --no-encryption"
+                .to_owned(),
+        });
+    }
+    if plan.copy.is_some() && !encoding.is_encrypted {
+        warn("this backup is not encrypted, so anyone with the copy can read all messages");
+    }
+}
+
+fn report_before_copy(plan: &Plan, encoding: Encoding) -> JobReport {
+    let started = |command: &CopyCommand| {
+        let limit = command.limit + notify::PATIENCE;
+        CopyState::Started { limit_ms: limit.as_millis().try_into().unwrap_or(u64::MAX) }
+    };
+    JobReport {
+        encryption: plan.encryption(encoding.is_encrypted),
+        copy: plan.copy.as_ref().map(started).or(plan.is_copy_off.then_some(CopyState::Off)),
+    }
+}
+
+async fn copy(
+    command: &CopyCommand,
+    dir: &Path,
+    file: &Path,
+    server: Option<&Endpoint>,
+) -> Result<(), Failure> {
+    let result = command.run(dir, file).await;
+    let copy = Some(result.map_or_else(CopyState::Failed, |()| CopyState::Done));
+    notify::report(server, JobReport { copy, encryption: None }).await;
+    // systemd does not retry this exit code. Each retry would rotate an older backup away.
+    result.map_err(|why| {
+        let text = format!("{} is kept, but was not copied: {why}", file.display());
+        Failure::text(Kind::Refused, text)
+    })
 }
 
 /// On a server's machine, any disk may be its data disk unless the data is known to be on another.
@@ -136,29 +217,6 @@ fn reserve(args: &CreateArgs, to: &Path, stopped: Option<&DataLocation>) -> Rese
         None => args.admin.admin.is_empty() && !data.is_empty() && data.iter().all(is_embedded),
     };
     if is_known { Reserve::if_beside(to, &data) } else { Reserve::on(to) }
-}
-
-/// Not read by clap: an empty variable counts as not set, but an empty argument is a mistake.
-fn recipients(args: &CreateArgs) -> Vec<String> {
-    if !args.recipient.is_empty() {
-        return args.recipient.clone();
-    }
-    let text = std::env::var_os(RECIPIENTS_VARIABLE).unwrap_or_default();
-    text.to_string_lossy().replace(',', " ").split_whitespace().map(str::to_owned).collect()
-}
-
-/// Tells the server that its backup is verified and stored. The backup is good even if this fails.
-async fn confirm(server: &Endpoint) -> Outcome {
-    let document = http::ask(server, &Request::post(BACKUP, &Empty {}), http::ANSWER).await;
-    let why = match document.map(|document| read(&document)) {
-        Ok(answer) if answer.result == ResultCode::Done => return Ok(End::Done),
-        Ok(answer) => format!("{:?}", answer.text),
-        // Version 0.1.0 does not support this request.
-        Err(Error::Refused(_)) => return Ok(End::Done),
-        Err(why) => why.to_string(),
-    };
-    warn(&format!("{server} did not record the time of this backup: {why}"));
-    Ok(End::Done)
 }
 
 struct StoppedServer {
@@ -180,11 +238,28 @@ fn stopped(args: &CreateArgs) -> Result<StoppedServer, Failure> {
     Ok(StoppedServer { node_id: node_id_at(&location)?, location })
 }
 
-/// Returns the server that sent the backup; `None` if none answers.
-async fn from_running(
+fn from_stopped(
     args: &CreateArgs,
-    target: &mut BackupFile,
-) -> Result<Option<Endpoint>, Failure> {
+    StoppedServer { location, node_id }: StoppedServer,
+    download: &mut Download<'_>,
+) -> Result<(), Failure> {
+    let _owner = KeepOwner::of_data(&location);
+    wait_for(with_store(&location, node_id, async |store| {
+        let mut source = of_stopped(store, args.request()).await?;
+        if let DataLocation::Directory(dir) = &location
+            && let Some(keys) = BackupJob::load(Some(dir)).pending_recipients()
+        {
+            source.set_recipients(keys);
+        }
+        while let Some(bytes) = source.next().await? {
+            download.write(&bytes)?;
+        }
+        Ok(())
+    }))
+}
+
+/// Returns `false` if no server answers.
+async fn from_running(args: &CreateArgs, download: &mut Download<'_>) -> Result<bool, Failure> {
     if args.location.config.is_some() || args.node.iter().any(|text| text.parse::<NodeId>().is_ok())
     {
         return Err(Failure::usage(
@@ -199,8 +274,16 @@ async fn from_running(
     let addresses = endpoints(&admin).await?;
     let mut unavailable = None;
     for address in &select(addresses.clone(), Need::Read).await?.endpoints {
-        match fetch::fetch(address, args.request(), target).await {
-            Ok(true) => return Ok(Some(address.clone())),
+        match fetch::fetch(address, args.request(), &mut |bytes| download.write(bytes)).await {
+            Ok(true) => {
+                download.server = Some(address.clone());
+                return Ok(true);
+            }
+            Err(why) if download.lacks_keys => {
+                let encryption = download.plan.encryption(true);
+                notify::report(Some(address), JobReport { encryption, copy: None }).await;
+                return Err(why);
+            }
             Ok(false) => {}
             // This server is cut off or waits for its database; another one may be fine.
             Err(why) if why.kind == Kind::Unavailable => unavailable = Some(why),
@@ -215,5 +298,5 @@ async fn from_running(
         addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     );
     warn(&text);
-    Ok(None)
+    Ok(false)
 }

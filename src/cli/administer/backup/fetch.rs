@@ -1,6 +1,5 @@
 //! Downloads a backup from a running server.
 
-use super::target::BackupFile;
 use rustchat_admin_api::cluster::BackupQuery;
 use rustchat_admin_api::{Answer, BACKUP, Request};
 use rustchat_backup::BackupRequest;
@@ -8,11 +7,11 @@ use rustchat_cli_core::connection::error::Error;
 use rustchat_cli_core::connection::http::{self, Endpoint};
 use rustchat_cli_core::outcome::{Failure, Kind};
 
-/// Downloads a backup into `to`. Returns `false` if no connection is possible.
+/// Downloads a backup and passes it to `write`. Returns `false` if no connection is possible.
 pub(super) async fn fetch(
     server: &Endpoint,
     BackupRequest { stale_ok, without_files }: BackupRequest,
-    to: &mut BackupFile,
+    write: &mut impl FnMut(&[u8]) -> Result<(), Failure>,
 ) -> Result<bool, Failure> {
     let flag = |is_set: bool| is_set.then(|| "1".to_owned());
     let query = BackupQuery { stale: flag(stale_ok), without_files: flag(without_files) };
@@ -30,7 +29,7 @@ pub(super) async fn fetch(
         return Err(refusal_failure(server, status, &reply.bytes().await.map_err(broke)?));
     }
     while let Some(bytes) = reply.next().await.map_err(broke)? {
-        to.write(&bytes)?;
+        write(&bytes)?;
     }
     Ok(true)
 }

@@ -2,9 +2,13 @@
 
 pub(crate) mod args;
 
+mod copy;
 mod create;
 mod fetch;
 mod merge;
+mod notify;
+mod plan;
+mod recipients;
 mod report;
 mod restore;
 mod rotation;

@@ -46,7 +46,7 @@ pub(super) fn summary(checked: &Checked) -> String {
     }
 }
 
-pub(super) fn document(file: &Path, Checked { head, counts, .. }: &Checked) -> Value {
+pub(super) fn document(file: &Path, Checked { head, counts, configuration }: &Checked) -> Value {
     json!({
         "applied": head.applied, "at": rfc3339(head.at_ms),
         "cluster": { "generation": head.generation, "id": head.cluster, "name": head.cluster_name },
@@ -55,7 +55,7 @@ pub(super) fn document(file: &Path, Checked { head, counts, .. }: &Checked) -> V
         "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
         "version": head.version, "partial": head.is_partial(),
         "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
-        "without_files": head.without_files,
+        "without_files": head.without_files, "has_configuration": configuration.is_some(),
     })
 }
 
@@ -88,6 +88,9 @@ pub(super) fn print(checked: &Checked) -> Outcome {
     }
     if let Some(part) = part(checked) {
         writeln!(out, "history        {part}")?;
+    }
+    if checked.configuration.is_some() {
+        writeln!(out, "configuration  included, with the server's private keys")?;
     }
     for member in &head.members {
         let role = if member.voter { "voter" } else { "learner" };

@@ -2,6 +2,7 @@
 //! overwriting any data.
 
 use super::args::RestoreArgs;
+use super::recipients;
 use super::report::{document, summary};
 use rustchat_backup::recovery::rollback;
 use rustchat_backup::{Checked, NewCluster};
@@ -59,9 +60,18 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
         let state = with_store(location, new.own.node_id, |store| fill(from, store, new.clone()));
         Ok((moved, state.await?))
     })?;
+    let keys = recipients::choose(&checked.head, identities.opening(file), old.as_ref());
     let undone = old.map(|old| rollback::regained(&old, &state)).unwrap_or_default();
-    let notes = notes(args, &target, &checked, &state, &undone);
-    let warnings = warnings(args, &target);
+    let mut notes = notes(args, &target, &checked, &state, &undone);
+    let mut warnings = warnings(args, &target);
+    if !keys.is_empty() {
+        let advice = recipients::advice(&keys);
+        match local_dir(args, &target).and_then(|dir| recipients::record(&dir, &keys)) {
+            Ok(()) => notes.insert(0, format!("nightly backups stay encrypted; {advice}")),
+            Err(why) => warnings
+                .push(format!("nightly backups may not be encrypted ({:#}); {advice}", why.error)),
+        }
+    }
     if args.read.json {
         return print_json_line(json!({
             "backup": document(file, &checked),
@@ -82,6 +92,17 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
         print_line(&line)?;
     }
     Ok(End::Done)
+}
+
+/// The server's data directory, which it also has with a database.
+fn local_dir(args: &RestoreArgs, target: &RestoreTarget) -> Result<PathBuf, Failure> {
+    match (&target.found.location, &args.location.store.data) {
+        (DataLocation::Directory(dir), _) | (_, Some(dir)) => Ok(dir.clone()),
+        (DataLocation::Database(_), None) => {
+            let machine = args.location.machine()?;
+            machine.data(&machine.nodes()?, target.new.own.node_id)
+        }
+    }
 }
 
 /// The problems on this machine that the first start would run into.

@@ -46,16 +46,28 @@ pub(super) fn prune(
     new: &Path,
     keep: usize,
 ) -> Result<Vec<PathBuf>, Failure> {
-    let mut backups = list(dir, |name| {
-        let plain = name.strip_suffix(ENCRYPTED).unwrap_or(name);
-        let plain = plain.strip_suffix(COMPRESSED).unwrap_or(plain);
-        let time = plain.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
-        time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok())
-    })?;
+    let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
     backups.truncate((backups.len() + 1).saturating_sub(keep));
     delete(backups)
+}
+
+/// The time in the part of a backup's name that follows the prefix.
+fn time_in(rest: &str) -> Option<DateTime> {
+    let plain = rest.strip_suffix(ENCRYPTED).unwrap_or(rest);
+    let plain = plain.strip_suffix(COMPRESSED).unwrap_or(plain);
+    DateTime::strptime(TIME, plain.strip_suffix(".backup")?).ok()
+}
+
+/// The newest backup of a cluster of this name, if it is encrypted. A restore changes the ID.
+pub(super) fn newest_if_encrypted(dir: &Path, cluster: &str) -> Result<Option<PathBuf>, Failure> {
+    let without_id = prefix(cluster, "");
+    let start = without_id.strip_suffix('-').unwrap_or_default();
+    let time = |name: &str| time_in(name.strip_prefix(start)?.split_once('-')?.1);
+    let backups = list(dir, |name| time(name).is_some())?;
+    let newest = backups.into_iter().max_by_key(|file| time(file.file_name()?.to_str()?));
+    Ok(newest.filter(|file| file.to_string_lossy().ends_with(ENCRYPTED)))
 }
 
 pub(super) fn delete_abandoned(dir: &Path) -> Result<Vec<PathBuf>, Failure> {
@@ -106,6 +118,9 @@ mod tests {
         create(&format!("{UNNAMED}.1.part"));
         let abandoned_file = create(&format!("{UNNAMED}.2.part"));
         fs::File::open(&abandoned_file).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        let newest = |cluster| newest_if_encrypted(dir.path(), cluster).unwrap();
+        assert!(newest("west").unwrap().to_string_lossy().ends_with("04.000Z.backup.age"));
+        assert_eq!(newest("we"), None);
         assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest]);
         assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
         assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);

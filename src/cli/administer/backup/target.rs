@@ -1,5 +1,6 @@
 //! The output file of a backup, which appears under its name only when it is complete.
 
+use super::rotation::Encoding;
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::WithConfiguration;
 use rustchat_chat::text::units::size_in_words;
@@ -37,12 +38,7 @@ pub(super) struct BackupFile {
 
 impl BackupFile {
     /// Creates the temporary file, readable by this user only. Fails if the final file exists.
-    pub(super) fn new(
-        to: &Path,
-        compress: bool,
-        recipients: &[String],
-        reserve: Reserve,
-    ) -> Result<Self, Failure> {
+    pub(super) fn new(to: &Path, compress: bool, reserve: Reserve) -> Result<Self, Failure> {
         refuse_to_overwrite(to)?;
         let compressor = compress.then(Compressor::new).transpose()?;
         let mut part = to.as_os_str().to_owned();
@@ -52,7 +48,7 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, &why))?;
-        let mut target = Self {
+        Ok(Self {
             part,
             file,
             configuration: None,
@@ -63,11 +59,7 @@ impl BackupFile {
             written: 0,
             unsynced: 0,
             is_renamed: false,
-        };
-        if !recipients.is_empty() {
-            target.encrypter = Some(Encrypter::new(recipients, target.file.try_clone()?)?);
-        }
-        Ok(target)
+        })
     }
 
     /// Path of the temporary file.
@@ -75,12 +67,31 @@ impl BackupFile {
         &self.part
     }
 
-    /// Lets the backup carry a server's configuration. Call this before the first write.
-    pub(super) fn add_configuration(&mut self, configuration: Vec<u8>) {
-        let size = size_in_words(configuration.len() as u64);
-        self.configuration = WithConfiguration::new(configuration);
-        if self.configuration.is_none() {
-            warn(&format!("the server's configuration is too large for the backup: it has {size}"));
+    /// Encrypts the backup, if there are recipients. Only then does it carry a server's
+    /// configuration, which has private keys and passwords. Call this before the first write.
+    pub(super) fn encrypt(
+        &mut self,
+        recipients: &[String],
+        configuration: impl FnOnce() -> Option<Vec<u8>>,
+    ) -> Result<(), Failure> {
+        if recipients.is_empty() {
+            return Ok(());
+        }
+        self.encrypter = Some(Encrypter::new(recipients, self.file.try_clone()?)?);
+        if let Some(configuration) = configuration() {
+            let size = size_in_words(configuration.len() as u64);
+            self.configuration = WithConfiguration::new(configuration);
+            if self.configuration.is_none() {
+                warn(&format!("the backup lacks the server's configuration, which has {size}"));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) const fn encoding(&self) -> Encoding {
+        Encoding {
+            is_compressed: self.compressor.is_some(),
+            is_encrypted: self.encrypter.is_some(),
         }
     }
 

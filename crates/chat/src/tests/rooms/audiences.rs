@@ -106,6 +106,7 @@ fn large_audiences_are_paged_rejected_or_counted() {
                 password_hash: "x".to_owned(),
                 full_name: String::new(),
                 password_link: Default::default(),
+                identity: Vec::new(),
             };
             let users = (after..after + 500).map(new).collect();
             world.unchecked(Command::Account(AccountCommand::AddUsers(AddUsers { after, users })));

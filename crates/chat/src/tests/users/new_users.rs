@@ -18,6 +18,7 @@ fn request(state: &State, names: &[&str]) -> AddUsers {
         password_hash: format!("hash of {name}"),
         full_name: name.to_uppercase(),
         password_link: PasswordLink::default(),
+        identity: Vec::new(),
     };
     AddUsers { after: state.meta().last_user, users: names.iter().map(new).collect() }
 }
@@ -71,4 +72,16 @@ fn a_late_copy_does_not_bring_back_a_deleted_user() {
     apply(&mut state, AccountCommand::ChangeUser(delete));
     assert_eq!(add(&mut state, &ann), Some(Err(Refusal::Overtaken)));
     assert!(state.local_users().all(|user| user.name.as_str() != "ann"));
+}
+
+#[test]
+fn a_new_user_has_an_identity_only_from_its_format_on() {
+    for (format, outcome) in [(Format(7), Err(Refusal::OldServers)), (Format::CURRENT, Ok(()))] {
+        let mut state = team(format);
+        let mut request = request(&state, &["zoe"]);
+        request.users[0].identity = vec!["mail:1f".to_owned()];
+        assert_eq!(add(&mut state, &request), Some(outcome));
+        let is_stored = state.local_users().any(|user| user.account.identity == ["mail:1f"]);
+        assert_eq!(is_stored, outcome.is_ok());
+    }
 }

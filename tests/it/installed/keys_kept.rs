@@ -1,0 +1,143 @@
+//! A cluster that has encrypted its nightly backups never stops doing so silently.
+
+#![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
+
+use super::encrypted::key;
+use super::{SOON, Site};
+use crate::harness::{ends, wait_until};
+use std::fs;
+
+const NIGHTLY: &str = "backup create --dir all --keep 2";
+
+/// Makes a backup, and returns its name.
+fn create(site: &Site, node_id: u32, words: &str) -> String {
+    site.json(node_id, 0, words)["file"].as_str().unwrap().to_owned()
+}
+
+fn restore(site: &mut Site, words: &str) -> String {
+    site.stop(1);
+    let printed = site.run(1, 0, &format!("backup restore {words} --successor --move-aside"));
+    site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+    site.start(&[1]);
+    printed
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_job_uses_the_settings_and_only_an_encrypted_backup_has_the_configuration() {
+    let mut site = Site::of(1, "0");
+    let [own, other] = ["own", "other"].map(|name| key(&site, name).to_public());
+    site.start(&[1]);
+    assert_eq!(site.json(1, 0, NIGHTLY)["has_configuration"], false);
+    // A one-off backup does not decide about the nightly ones.
+    site.run(1, 0, &format!("backup create --dir elsewhere --recipient {other}"));
+    assert_eq!(site.json(1, 0, NIGHTLY)["encrypted"], false);
+
+    let setting = format!("backup_recipients = [\"{own}\"]");
+    site.append("etc-1/rustchat.toml", &format!("{setting}\nbackup_compress = true"));
+    let file = create(&site, 1, NIGHTLY);
+    assert!(file.ends_with(".backup.zst.age"), "{file}");
+    let verified = site.json(1, 0, &format!("backup verify {file} --identity own"));
+    assert_eq!(verified["has_configuration"], true);
+    for words in ["--out plain", "--dir plains --no-encryption"] {
+        let made = site.json(1, 0, &format!("backup create {words}"));
+        assert!(made["encrypted"] == false && made["has_configuration"] == false, "{made}");
+    }
+    assert!(fs::read(site.path("plain")).unwrap().starts_with(b"rustchat backup 1\n"));
+    let out = site.json(1, 0, &format!("backup create --out out.age --recipient {own}"));
+    assert_eq!(out["has_configuration"], false);
+
+    let mut job = site.on(1, "backup create --dir second");
+    job.env("RUSTCHAT_BACKUP_RECIPIENTS", other.to_string()).env("RUSTCHAT_BACKUP_COMPRESS", "0");
+    let printed = ends(&job.output().unwrap(), 0);
+    let (file, _) = printed.split_once(": ok, encrypted").unwrap();
+    site.run(1, 77, &format!("backup verify {file} --identity own"));
+
+    // Only a mistake in the job's own settings stops it.
+    site.append("etc-1/rustchat.toml", "audit_days = \"many\"");
+    site.run(1, 0, NIGHTLY);
+    for wrong in ["backup_recipient = []", "backup_recipients = [\"key\"]"] {
+        site.edit("etc-1/rustchat.toml", &setting, wrong);
+        site.run(1, 78, NIGHTLY);
+        site.edit("etc-1/rustchat.toml", wrong, &setting);
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_server_without_the_setting_uses_the_clusters_keys_until_it_opts_out() {
+    let mut site = Site::of(3, "0");
+    let own = key(&site, "own").to_public();
+    site.start(&[1, 2, 3]);
+    let mut job = site.on(1, "backup create --dir first --keep 2");
+    ends(&job.env("RUSTCHAT_BACKUP_RECIPIENTS", own.to_string()).output().unwrap(), 0);
+    let job_of_2 = |site: &Site| {
+        let status = site.on(2, "status --json").output().unwrap();
+        serde_json::from_slice::<serde_json::Value>(&status.stdout).unwrap()["nodes"][1]
+            ["backup_job"]
+            .clone()
+    };
+    wait_until(SOON, "server 2 knows", || (job_of_2(&site)["encrypted"] == true).then_some(()));
+    site.stop(1);
+
+    site.shows(2, NIGHTLY, ": ok, encrypted");
+    assert!(site.run(2, 0, NIGHTLY).contains("backup_recipients is not set"));
+    site.run(2, 0, &format!("backup verify {} --identity own", create(&site, 2, NIGHTLY)));
+    assert!(site.run(2, 1, "status").contains("nightly backups on n2: backup_recipients"));
+    assert_eq!(job_of_2(&site)["recipients_missing"], true);
+
+    site.append("etc-2/rustchat.toml", "backup_recipients = []");
+    assert_eq!(site.json(2, 0, NIGHTLY)["encrypted"], false);
+    assert_eq!(job_of_2(&site)["recipients_missing"], false);
+    site.shows(3, "backup create --dir third", ": ok, cluster");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_restored_cluster_keeps_encrypting() {
+    let mut site = Site::of(1, "0");
+    let [old, _, new] = ["old", "unused", "new"].map(|name| key(&site, name).to_public());
+    site.start(&[1]);
+    site.run(1, 0, &format!("{NIGHTLY} --recipient {old}"));
+    site.run(1, 0, "backup create --out plain");
+    let rotated = create(&site, 1, &format!("{NIGHTLY} --recipient {new}"));
+
+    for (words, key, lost) in [
+        ("plain".to_owned(), "old", "new"),
+        (format!("{rotated} --identity unused --identity new"), "new", "old"),
+    ] {
+        site.stop(1);
+        fs::remove_dir_all(site.path("the data/west/1")).unwrap();
+        let printed = site.run(1, 0, &format!("backup restore {words} --successor"));
+        assert!(printed.contains("backup_recipients = [\"age1"), "{printed}");
+        site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+        site.start(&[1]);
+        let file = create(&site, 1, &format!("backup create --dir {key}-dir --keep 2"));
+        site.run(1, 0, &format!("backup verify {file} --identity {key}"));
+        site.run(1, 77, &format!("backup verify {file} --identity {lost} --identity unused"));
+        site.shows(1, "status", "backup_recipients is not set");
+    }
+
+    // The data that a restore replaces knows of a later key than the backup.
+    wait_until(SOON, "the state has the key", || {
+        let record = fs::read_to_string(site.path("the data/west/1/backup-job")).unwrap();
+        (!record.contains("age1")).then_some(())
+    });
+    assert!(restore(&mut site, "plain").contains(&new.to_string()));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_job_that_knows_no_keys_does_not_follow_an_encrypted_backup_with_a_plain_one() {
+    let mut site = Site::of(1, "0");
+    site.start(&[1]);
+    // As an earlier version leaves it, which has told the cluster nothing.
+    let public = key(&site, "own").to_public();
+    site.run(1, 0, &format!("backup create --dir all --recipient {public}"));
+    assert!(site.run(1, 5, NIGHTLY).contains("no backup was made"));
+    assert_eq!(fs::read_dir(site.path("all")).unwrap().count(), 1);
+    assert!(site.run(1, 1, "status").contains("none is made"));
+    site.run(1, 0, &format!("{NIGHTLY} --no-encryption"));
+    site.run(1, 0, NIGHTLY);
+    site.run(1, 0, "status");
+}
