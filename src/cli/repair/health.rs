@@ -34,9 +34,9 @@ pub(crate) async fn health(args: &HealthArgs) -> Outcome {
     if !args.target.names_a_server() && machine()?.file.is_some() {
         target.servers.clear();
     }
-    let address = match target.servers.first() {
-        Some(address) => address.clone(),
-        None => machine()?.own_address()?,
+    let address = match target.servers.is_empty() {
+        true => machine()?.own_address()?,
+        false => target.addresses()?.swap_remove(0),
     };
     let row = ask(address, args.within, None, target.security()?).await;
     let Some(status) = row.fresh() else {

@@ -6,6 +6,7 @@ mod history;
 mod leaders;
 mod members;
 mod moves;
+mod nat;
 pub mod probes;
 mod remote;
 pub mod rolling;

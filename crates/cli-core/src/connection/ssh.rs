@@ -1,6 +1,7 @@
 //! Runs a script as root on another host, through the system's `ssh`. Ports, keys and jump hosts
 //! are those of the user's own configuration.
 
+use super::ssh_command;
 use crate::console::prompt::{ask, can_ask};
 use crate::console::shell;
 use crate::machine::archive::failed;
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::process::{ChildStdin, ChildStdout, Command};
+use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
 /// Stands beside `nodes.conf` in the directory of a cluster that is administered over SSH.
@@ -20,8 +21,12 @@ const FILE: &str = "ssh.toml";
 pub const ANSWER: &str = "rustchat-answer ";
 /// The line with which `sudo` asks for a password.
 const PROMPT: &str = "rustchat-password";
-const AS_ROOT: &str = r#"exec 2>&1; cd /; prompt=$(printf '%s\n ' "$0");
-[ "$(id -u)" != 0 ] || exec sh -c "$1"; exec sudo -S -p "$prompt" sh -c "$1""#;
+/// The lines that are printed before `sudo` starts, and once it has started the script.
+const BEFORE_SUDO: &str = "rustchat-sudo";
+const AFTER_SUDO: &str = "rustchat-root";
+const SUDO_ADVICE: &str = "sudo did not run the command. It must allow all commands without a \
+    terminal: if sudoers has `requiretty`, add `Defaults:USER !requiretty` with visudo. Or log in \
+    as root";
 /// Limit in bytes of all output up to the end of an answer.
 const LONGEST_ANSWER: u64 = 64 << 20;
 
@@ -50,13 +55,12 @@ impl SshLogin {
 
     /// Starts the script, and returns its first answer. It must end when its input does.
     pub async fn run(&self, host: &str, script: &str) -> Result<(Ssh, String), Failure> {
-        let mut command = Command::new("ssh");
-        command.args(["-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=15"]);
+        let mut command = ssh_command::ssh().await;
         if is_full_screen() {
             command.args(["-o", "BatchMode=yes"]).stderr(Stdio::null());
         }
         command.args(self.user.iter().flat_map(|user| ["-l", user]));
-        let remote = ["sh", "-c", AS_ROOT, PROMPT, script].map(shell::word).join(" ");
+        let remote = ssh_command::for_any_shell(&as_root(script));
         command.args(["--", host, &remote]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().map_err(|why| {
             Failure::config(format!("cannot run ssh: {why}. Install OpenSSH's client"))
@@ -71,6 +75,17 @@ impl SshLogin {
         let answer = ssh.answer().await?;
         Ok((ssh, answer))
     }
+}
+
+fn as_root(script: &str) -> String {
+    // The prompt needs its newline, since the output is read by lines.
+    format!(
+        r#"exec 2>&1; cd /; script={}
+[ "$(id -u)" != 0 ] || exec sh -c "$script"
+echo {BEFORE_SUDO}
+exec sudo -S -p "$(printf '{PROMPT}\n ')" sh -c "echo {AFTER_SUDO}; $script""#,
+        shell::word(script)
+    )
 }
 
 /// A running script.
@@ -92,6 +107,7 @@ impl Ssh {
         let mut output = (&mut self.output).take(LONGEST_ANSWER).split(b'\n');
         let mut errors = String::new();
         let mut has_sent_password = false;
+        let mut is_in_sudo = false;
         while let Some(line) = output.next_segment().await? {
             let line = String::from_utf8_lossy(&line);
             if let Some((_, answer)) = line.split_once(ANSWER) {
@@ -101,9 +117,14 @@ impl Ssh {
                 let password = sudo_password(&self.destination, has_sent_password).await?;
                 self.input.write_all(format!("{password}\n").as_bytes()).await?;
                 has_sent_password = true;
+            } else if line.ends_with(BEFORE_SUDO) || line.ends_with(AFTER_SUDO) {
+                is_in_sudo = line.ends_with(BEFORE_SUDO);
             } else {
                 errors += &format!("{}\n", line.trim().trim_start_matches("rustchat: "));
             }
+        }
+        if is_in_sudo {
+            errors += SUDO_ADVICE;
         }
         let text = match errors.trim() {
             "" => format!("no connection: check that `ssh {}` works", self.destination),

@@ -1,6 +1,7 @@
 //! Finds the servers that an administrator's command talks to, and the key that they must have:
 //! from options, the operator's variables, this machine's files or the network, in that order.
 
+use super::own_server;
 use super::ssh::SshLogin;
 use crate::config;
 use crate::machine::installed::{Machine, named_file};
@@ -99,6 +100,7 @@ impl Target {
 
     /// The named servers, else those that this [`Machine`] knows.
     pub fn addresses(&self) -> Result<Vec<String>, Failure> {
+        own_server::add_configured(self.nodes.as_deref());
         if !self.servers.is_empty() {
             return Ok(self.servers.clone());
         }

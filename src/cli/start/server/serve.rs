@@ -10,6 +10,7 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_cli_core::config::settings::LogFormat;
 use rustchat_cli_core::config::{ConfigError, Node, StoreUrl};
+use rustchat_cli_core::connection::own_server;
 use rustchat_cli_core::console::signals::Signals;
 use rustchat_cli_core::machine::data::{self, Data};
 use rustchat_cli_core::machine::effective_config::Effective;
@@ -134,6 +135,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
         }
     };
     let first_commands = rustchat_setup::invitations::commands(&running.keys.value)?;
+    own_server::add(&running.own);
     let shards = watch::Sender::new(running.shards());
     let reload_failed = watch::Sender::new(false);
     let config =
