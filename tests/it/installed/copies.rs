@@ -1,7 +1,5 @@
 //! The command that copies each nightly backup off the host.
 
-#![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
-
 use super::encrypted::key;
 use super::{SOON, Site};
 use crate::harness::{PROGRAM, ends, signal, wait_until};
@@ -46,7 +44,11 @@ fn a_failed_copy_is_reported_without_secrets_until_one_succeeds() {
     assert_eq!(site.json(1, 1, "status")["reasons"][0], "backup_copy_failed");
     let page = |path| get((site.subnet.host(1), 7301).into(), path).unwrap().1;
     assert!(page("/metrics").contains("\nrustchat_backup_copy_failed 1\n"));
-    for text in [site.run(1, 1, "status"), page("/v1/status"), site.run(1, 0, "audit")] {
+    for text in [
+        site.run(1, 1, "status"),
+        page("/v1/status"),
+        fs::read_to_string(site.path("log")).unwrap(),
+    ] {
         assert!(!text.contains("hunter2"), "{text}");
     }
 

@@ -1,10 +1,9 @@
 //! A cluster that has encrypted its nightly backups never stops doing so silently.
 
-#![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
-
 use super::encrypted::key;
 use super::{SOON, Site};
-use crate::harness::{ends, wait_until};
+use crate::harness::{PROGRAM, ends, program_at, wait_until};
+use rustchat_cli_core::backup_file;
 use std::fs;
 
 const NIGHTLY: &str = "backup create --dir all --keep 2";
@@ -24,11 +23,10 @@ fn restore(site: &mut Site, words: &str) -> String {
 
 #[test]
 #[ignore = "slow: tests/all"]
-fn the_job_uses_the_settings_and_only_an_encrypted_backup_has_the_configuration() {
+fn the_job_uses_the_settings_unless_a_flag_or_a_variable_differs() {
     let mut site = Site::of(1, "0");
     let [own, other] = ["own", "other"].map(|name| key(&site, name).to_public());
     site.start(&[1]);
-    assert_eq!(site.json(1, 0, NIGHTLY)["has_configuration"], false);
     // A one-off backup does not decide about the nightly ones.
     site.run(1, 0, &format!("backup create --dir elsewhere --recipient {other}"));
     assert_eq!(site.json(1, 0, NIGHTLY)["encrypted"], false);
@@ -37,15 +35,12 @@ fn the_job_uses_the_settings_and_only_an_encrypted_backup_has_the_configuration(
     site.append("etc-1/rustchat.toml", &format!("{setting}\nbackup_compress = true"));
     let file = create(&site, 1, NIGHTLY);
     assert!(file.ends_with(".backup.zst.age"), "{file}");
-    let verified = site.json(1, 0, &format!("backup verify {file} --identity own"));
-    assert_eq!(verified["has_configuration"], true);
+    site.run(1, 0, &format!("backup verify {file} --identity own"));
     for words in ["--out plain", "--dir plains --no-encryption"] {
         let made = site.json(1, 0, &format!("backup create {words}"));
-        assert!(made["encrypted"] == false && made["has_configuration"] == false, "{made}");
+        assert!(made["encrypted"] == false, "{made}");
     }
     assert!(fs::read(site.path("plain")).unwrap().starts_with(b"rustchat backup 1\n"));
-    let out = site.json(1, 0, &format!("backup create --out out.age --recipient {own}"));
-    assert_eq!(out["has_configuration"], false);
 
     let mut job = site.on(1, "backup create --dir second");
     job.env("RUSTCHAT_BACKUP_RECIPIENTS", other.to_string()).env("RUSTCHAT_BACKUP_COMPRESS", "0");
@@ -140,4 +135,27 @@ fn a_job_that_knows_no_keys_does_not_follow_an_encrypted_backup_with_a_plain_one
     site.run(1, 0, &format!("{NIGHTLY} --no-encryption"));
     site.run(1, 0, NIGHTLY);
     site.run(1, 0, "status");
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn only_an_encrypted_backup_in_a_directory_has_the_servers_configuration() {
+    let mut site = Site::of(1, "0");
+    let own = key(&site, "own").to_public();
+    site.start(&[1]);
+    let configuration = |words: &str| {
+        // Only this command sees the site's files as /etc/rustchat.
+        let script = "mount -t tmpfs tmpfs /etc && cp -a etc-1 /etc/rustchat && exec \"$@\"";
+        let mut job = program_at("unshare".as_ref(), site.home.path());
+        job.args(["--mount", "--map-root-user", "sh", "-c", script, "-", PROGRAM]);
+        job.args(["backup", "create"]).args(words.split(' ')).env_remove("RUSTCHAT_CONFIG");
+        let printed = ends(&job.output().unwrap(), 0);
+        let file = site.path(printed.split_once(": ok").unwrap().0);
+        let plain = backup_file::open(&file, &[site.path("own")]).unwrap();
+        rustchat_backup::check(plain).unwrap().configuration
+    };
+    assert_eq!(configuration("--dir all"), None);
+    assert_eq!(configuration(&format!("--out once --recipient {own}")), None);
+    let found = configuration(&format!("--dir all --compress --recipient {own}")).unwrap();
+    assert!(String::from_utf8_lossy(&found).contains(&site.subnet.host(1).to_string()));
 }

@@ -78,6 +78,29 @@ fn the_options_of_serve_name_its_database() {
 }
 
 #[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn a_cluster_restored_into_a_database_keeps_encrypting() {
+    let mut site = Site::of(1, "0");
+    let public = super::encrypted::key(&site, "own").to_public();
+    site.start(&[1]);
+    site.run(1, 0, &format!("backup create --out b --recipient {public}"));
+    site.stop(1);
+    fs::remove_dir_all(site.path("the data")).unwrap();
+    fs::remove_file(site.path("etc-1/keys/node-1.founded")).unwrap();
+    site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+    fs::write(site.path("store.url"), fresh_database("keys_kept")).unwrap();
+    site.run(1, 0, "backup restore b --identity own --successor --store-file store.url");
+    site.spawn(1, site.on(1, "serve --store-file store.url"));
+    let record = site.path("the data/west/1/backup-job");
+    wait_until(SOON, "the state has the key", || {
+        (!fs::read_to_string(&record).unwrap().contains("age1")).then_some(())
+    });
+    site.stop(1);
+    site.spawn(1, site.on(1, "serve --store-file store.url"));
+    site.shows(1, "backup create --dir all", ": ok, encrypted");
+}
+
+#[test]
 #[ignore = "slow: tests/all"]
 fn commands_use_the_directory_of_serve_or_ask() {
     let mut site = Site::of(1, "0");

@@ -28,6 +28,7 @@ use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_cli_core::runtime::wait_for;
 use rustchat_os::priority::lower_priority_moderately;
 use rustchat_server::administration::BackupJob;
+use rustchat_setup::configuration::of_this_server;
 use rustchat_store::check::DataLocation;
 use rustchat_store::embedded;
 use std::fs::DirBuilder;
@@ -142,7 +143,11 @@ impl<'a> Download<'a> {
 
     fn encrypt(&mut self, recipients: &[String]) -> Result<(), Failure> {
         let configuration = || {
-            self.plan.is_of_installed.then(rustchat_setup::configuration::of_this_server).flatten()
+            let found = self.plan.is_of_installed.then(of_this_server)?;
+            if found.is_none() {
+                warn("the backup lacks the server's configuration: see `rustchat config check`");
+            }
+            found
         };
         self.target.encrypt(recipients, configuration)
     }

@@ -6,7 +6,7 @@ use super::copy::CopyCommand;
 use super::rotation;
 use rustchat_admin_api::backup_job::Encryption;
 use rustchat_backup::Header;
-use rustchat_cli_core::config::settings::{BackupSettings, Origin};
+use rustchat_cli_core::config::settings::{BackupSettings, DEFAULT_FILE, Origin};
 use rustchat_cli_core::machine::installed::{Machine, backup_variables};
 use rustchat_cli_core::outcome::{Failure, Kind};
 use std::path::Path;
@@ -40,8 +40,10 @@ pub(super) struct Plan {
 impl Plan {
     pub(super) fn new(args: &CreateArgs) -> Result<Self, Failure> {
         let is_job = args.dir.is_some() && (args.is_of_stopped() || !args.admin.is_remote());
-        let of_server = if is_job { server_settings(args)? } else { None };
-        let is_of_installed = of_server.is_some() && args.location.config.is_none();
+        let machine = is_job.then(|| machine(args)).flatten();
+        let of_server = machine.as_ref().map(Machine::backup).transpose()?.flatten();
+        let file = machine.and_then(|machine| machine.settings?.file);
+        let is_of_installed = file.is_some_and(|file| file == Path::new(DEFAULT_FILE));
         let BackupSettings { recipients, compress, copy } =
             of_server.unwrap_or_else(backup_variables);
         // A blank variable counts as not set.
@@ -114,14 +116,13 @@ impl Plan {
     }
 }
 
-/// `None` unless the backup is of a server that has a configuration file.
-fn server_settings(args: &CreateArgs) -> Result<Option<BackupSettings>, Failure> {
+/// `None` for data that is named directly, and may be any server's. With `--admin`, the command also
+/// works without a readable configuration.
+fn machine(args: &CreateArgs) -> Option<Machine> {
     let nodes = args.admin.nodes.as_deref();
-    let machine = match args.location.config.as_deref() {
-        Some(config) => Machine::of_server(Some(config), nodes),
-        None if args.location.data.is_some() || args.location.names_store() => return Ok(None),
-        None => Machine::find(nodes),
-    };
-    // With --admin, the command needs no readable configuration. Otherwise it fails later.
-    machine.map_or(Ok(None), |machine| machine.backup())
+    match args.location.config.as_deref() {
+        Some(config) => Machine::of_server(Some(config), nodes).ok(),
+        None if args.location.data.is_some() || args.location.names_store() => None,
+        None => Machine::find(nodes).ok(),
+    }
 }

@@ -73,9 +73,12 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
         }
     }
     if args.read.json {
+        let mut consequences = rolled_back(&checked, &state, &undone);
+        consequences.extend(link_advice(&target, &state).filter(|_| args.successor));
         return print_json_line(json!({
             "backup": document(file, &checked),
             "cluster": { "copy": !args.successor, "id": new.id.to_string(), "name": new.name },
+            "consequences": consequences,
             "moved_aside": moved, "node": new.own.node_id.to_string(), "notes": notes,
             "undone": undone, "warnings": warnings,
         }));
@@ -142,8 +145,7 @@ fn notes(
             "first: add the rest of the history with `rustchat backup merge {options}FILE...`"
         ));
     }
-    lines.extend(rollback::access(state, &rfc3339(checked.head.at_ms)));
-    lines.extend(undone.iter().map(|line| format!("undone: {line}")));
+    lines.extend(rolled_back(checked, state, undone));
     let push = &state.meta().push;
     if push.is_paused && !push.key.0.is_empty() {
         lines.push(match args.successor {
@@ -163,15 +165,26 @@ fn notes(
         ]);
         return lines;
     }
-    if state.links().any(Link::is_open) {
-        lines.push(format!(
-            "the administrators of linked clusters must run `rustchat link trust {address}` again"
-        ));
-    }
+    lines.extend(link_advice(target, state));
     let others = "; then, on every other server: rustchat serve --rejoin";
     lines.push(format!("next: start it{}", if target.lists_others { others } else { "" }));
     lines.push("clients of the old cluster switch to this one by themselves".to_owned());
     lines
+}
+
+fn rolled_back(checked: &Checked, state: &State, undone: &[String]) -> Vec<String> {
+    let mut lines = rollback::access(state, &rfc3339(checked.head.at_ms));
+    lines.extend(undone.iter().map(|line| format!("undone: {line}")));
+    lines
+}
+
+fn link_advice(target: &RestoreTarget, state: &State) -> Option<String> {
+    let address = shell::word(&host_port(&target.new.own.host, target.new.own.client));
+    state.links().any(Link::is_open).then(|| {
+        format!(
+            "the administrators of linked clusters must run `rustchat link trust {address}` again"
+        )
+    })
 }
 
 /// The state in the data that the restore replaces, if it is readable and later than the backup.
