@@ -79,7 +79,7 @@ fn a_hanging_copy_is_killed_with_its_children_and_reported() {
     site.append("etc-1/rustchat.toml", "backup_copy = 'touch started; sleep 3600 | cat'");
     site.start(&[1]);
     // The output ends only when the children, which have inherited it, are gone.
-    site.run(1, 5, &format!("{NIGHTLY} --copy-timeout 1s"));
+    site.run(1, 5, &format!("{NIGHTLY} --copy-within 1s"));
     assert_eq!(failure(&site, 1), "the command exceeded its time limit");
 
     drop(fs::remove_file(site.path("started")));

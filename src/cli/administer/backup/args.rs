@@ -106,9 +106,9 @@ pub struct CreateArgs {
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     pub copy: Option<String>,
     /// Time after which the copy command is killed and counts as failed
-    #[arg(long, value_name = "DURATION", env = "RUSTCHAT_BACKUP_COPY_TIMEOUT")]
+    #[arg(long, value_name = "TIME", env = "RUSTCHAT_BACKUP_COPY_WITHIN")]
     #[arg(default_value = "6h", value_parser = time_limit)]
-    pub copy_timeout: Duration,
+    pub copy_within: Duration,
     /// Compress the backup with zstd. Versions up to 0.4 can read it only after `zstd --decompress`
     #[arg(long, env = "RUSTCHAT_BACKUP_COMPRESS", value_parser = FalseyValueParser::new())]
     pub compress: bool,

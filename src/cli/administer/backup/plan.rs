@@ -66,7 +66,7 @@ impl Plan {
             is_of_installed,
             compress: args.compress || compress.value,
             is_copy_off: args.copy.is_none() && command.is_none() && copy.origin != Origin::Default,
-            copy: command.map(|text| CopyCommand { text, limit: args.copy_timeout }),
+            copy: command.map(|text| CopyCommand { text, limit: args.copy_within }),
         })
     }
 

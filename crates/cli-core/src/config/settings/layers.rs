@@ -14,7 +14,7 @@ use toml::de::DeValue;
 /// Variables that other commands read, and that must not cause a warning.
 const OTHER_VARIABLES: [&str; 11] = [
     FILE_VARIABLE,
-    "RUSTCHAT_BACKUP_COPY_TIMEOUT",
+    "RUSTCHAT_BACKUP_COPY_WITHIN",
     "RUSTCHAT_BACKUP_DIR",
     "RUSTCHAT_BACKUP_FILE",
     "RUSTCHAT_CHAT_CONFIG",
