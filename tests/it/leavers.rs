@@ -1,12 +1,16 @@
 //! People leave: `user import --disable-missing`, and the secrets that they may still know.
 
-use crate::harness::{Cluster, Stores, over_every_store, texts};
+use crate::harness::{Cluster, PROGRAM, Stores, ends, over_every_store, program_at, texts};
+use crate::support::project;
 use serde_json::{Value, json};
 use std::fs;
+use std::path::Path;
 
 over_every_store! {
     #[ignore = "slow: tests/all"]
     a_nightly_import_disables_leavers_and_nobody_else,
+    #[ignore = "slow: tests/all"]
+    namesakes_and_renamed_people_keep_their_own_accounts,
 }
 
 const REFUSED: i32 = 5;
@@ -114,4 +118,98 @@ fn the_printed_commands_revoke_what_a_leaver_may_know() {
     let left = run(&cluster, "user disable bob")["may_know"].take();
     let replaced: Vec<_> = left.as_array().unwrap().iter().map(|one| &one["kind"]).collect();
     assert_eq!(replaced, ["bot", "password_link"]);
+}
+
+fn namesakes_and_renamed_people_keep_their_own_accounts(stores: Stores) {
+    let mut cluster = stores.start(1);
+    cluster.newest_format();
+    let file = cluster.home().join("staff.csv");
+    let list = |rows: &str| {
+        fs::write(&file, format!("Employee ID,Name,Email,Status\n{rows}")).unwrap();
+    };
+    let nightly = format!("{NIGHTLY} --links");
+    let bob = "73,Bob Roe,bob@example.org,active\n";
+    list(&format!("71,John Smith,jsmith@example.org,active\n72,Ann Lee,alee@example.org,\n{bob}"));
+    run(&cluster, &nightly);
+    cluster.kill_all();
+    cluster.start_all();
+    cluster.leader();
+
+    let others = "74,Jane Smith,jsmith@example.net,active\n72,Ann Ng,ang@example.org,active\n";
+    list(&format!("{others}{bob}"));
+    let result = run(&cluster, &nightly);
+    assert_eq!(result["disabled"], json!(["jsmith"]));
+    assert_eq!(result["listed_as"], json!({ "alee": "ang" }));
+    let [jane] = &result["users"].as_array().unwrap()[..] else { panic!("{result}") };
+    assert_eq!([&jane["user"], &jane["email"]], ["jsmith2", "jsmith@example.net"]);
+    let links = cluster.done(&words("user links staff.csv"));
+    for row in ["alee,Ann Lee,ang@example.org,", "jsmith2,Jane Smith,jsmith@example.net,"] {
+        assert!(links.contains(row), "{links}");
+    }
+
+    // The cluster that a backup restores knows the same people.
+    let backup = cluster.home().join("chat.backup");
+    cluster.done(&["backup", "create", "--out", backup.to_str().unwrap()]);
+    let mut restored = Cluster::of(1);
+    let mut restore = restored.program();
+    restore.args(["backup", "restore"]).arg(backup).args(words("--successor --node 1 --data"));
+    ends(&restore.arg(&restored.node(1).data).output().unwrap(), 0);
+    restored.start_all();
+    restored.leader();
+    list(&format!("{others}75,Cy Wu,cy@example.org,preboarding\n"));
+    fs::copy(&file, restored.home().join("staff.csv")).unwrap();
+    let error = restored.fails(DATA, &words(&nightly));
+    assert!(error.contains("not in the list, so disabled: bob\n"), "{error}");
+    assert!(
+        error.contains("users disabled: 1, but nobody was added; rows to correct: 1"),
+        "{error}"
+    );
+    assert_eq!(restored.done(&words("user list")).matches("disabled").count(), 2);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_advised_rename_separates_namesakes_and_the_byte_order_mark_is_opt_in() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let list = "Name,Team\nAnn Müller,IT\nAnn Müller,Sales\n";
+    fs::write(cluster.home().join("staff.csv"), list).unwrap();
+    let import = words("user import staff.csv --links --out links.csv --bom");
+    let error = cluster.fails(DATA, &import);
+    assert!(error.contains("add --rename 'Ann Müller/Sales=NAME'"), "{error}");
+    cluster.done(&[&import[..], &["--rename", "Ann Müller/Sales=ann.sales"]].concat());
+    let read = |name: &str| fs::read_to_string(cluster.home().join(name)).unwrap();
+    let links = read("links.csv");
+    assert!(links.starts_with("\u{feff}user,") && links.contains("\nann.sales,Ann Mü"), "{links}");
+    assert!(remarks(&cluster, "user links --out plain.csv").contains("--bom"));
+    assert!(read("plain.csv").starts_with("user,full_name,email,link\n"));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn small_files_that_expand_are_rejected_within_a_gibibyte() {
+    const TOO_LARGE: &str = "too many rows, columns or cells";
+    const STRAY: &str = "the row has more cells than there are columns";
+    let cluster = Cluster::start(1);
+    let fixture = |name: &str| project().join("tests/lists").join(name);
+    let written = |name: &str, part: &str| {
+        let file = cluster.home().join(name);
+        fs::write(&file, part.repeat((14 << 20) / part.len())).unwrap();
+        file
+    };
+    for (file, cause) in [
+        (fixture("far.ods"), STRAY),
+        (fixture("far.xlsx"), STRAY),
+        (fixture("far.xls"), TOO_LARGE),
+        (fixture("repeated.ods"), TOO_LARGE),
+        (fixture("repeated.xls"), TOO_LARGE),
+        (written("short.csv", "a\n"), TOO_LARGE),
+        (written("wide.csv", "a,"), TOO_LARGE),
+    ] {
+        let mut command = program_at(Path::new("/bin/sh"), cluster.home());
+        command.args(["-c", r#"ulimit -v 1048576 && exec "$0" user import "$1""#, PROGRAM]);
+        let output = command.arg(&file).env("RUSTCHAT_NODES", cluster.conf()).output().unwrap();
+        let (_, error) = texts(&output);
+        assert!(output.status.code() == Some(DATA) && error.contains(cause), "{file:?}: {error}");
+    }
 }

@@ -77,7 +77,10 @@ fn a_link_works_once_and_a_lost_list_is_made_again(stores: Stores) {
     cluster.done(&words("user disable cy"));
     cluster.fails(REFUSED, &words("user reset-password cy --link"));
     fs::write(cluster.home().join("two.csv"), "email\nbob@example.net\nbob@example.org\n").unwrap();
-    cluster.fails(DATA, &words("user links two.csv"));
+    let of_two = cluster.done(&words("user links two.csv"));
+    assert!(of_two.contains("\nbob,,bob@example.org,") && !of_two.contains(".net"), "{of_two}");
+    fs::write(cluster.home().join("other.csv"), "email\nbob@example.net\n").unwrap();
+    cluster.fails(DATA, &words("user links other.csv"));
     let second = cluster.done(&words("user links staff.csv"));
     assert!(second.starts_with("user,full_name,email,link\nbob,,bob@example.org,bob/"), "{second}");
     assert_eq!(links(&second).len(), 1);

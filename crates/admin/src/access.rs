@@ -11,7 +11,9 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::hooks::TESTED_BYTES;
-use rustchat_admin_api::{ADD_USERS, AnswerText, DRILLS, HOOK_TEST, PASSWORD_LINKS, ResultCode};
+use rustchat_admin_api::{
+    ADD_USERS, AnswerText, DRILLS, HOOK_TEST, IDENTITIES, PASSWORD_LINKS, ResultCode,
+};
 use rustchat_chat::limits;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_server::administration::{AdminState, OperatorAccount, catch_up};
@@ -39,7 +41,7 @@ pub(crate) async fn command(
         Err(error) => return error.into_response(),
     };
     let limit = match parts.uri.path() {
-        ADD_USERS | DRILLS | PASSWORD_LINKS => limits::ADDED_USERS_BODY,
+        ADD_USERS | DRILLS | IDENTITIES | PASSWORD_LINKS => limits::ADDED_USERS_BODY,
         // Hexadecimal digits double the size.
         HOOK_TEST => 2 * TESTED_BYTES + limits::ADMIN_BODY,
         _ => limits::ADMIN_BODY,

@@ -9,7 +9,7 @@ use rustchat_chat::name::UserName;
 #[derive(Clone, Debug, Default, Args)]
 pub struct SheetArgs {
     /// Map a column, given by its title or number, to a role (may be repeated). Roles: user, email,
-    /// full-name, first-name, last-name, password, rooms, status, inactive, last-day, guest, bot,
+    /// id, full-name, first-name, last-name, password, rooms, status, inactive, last-day, guest, bot,
     /// type, ignore
     #[arg(long = "column", value_name = "ROLE=TITLE", value_parser = column)]
     pub(super) columns: Vec<ColumnChoice>,
@@ -19,9 +19,14 @@ pub struct SheetArgs {
     /// Skip the rows with this status, email address or name (may be repeated)
     #[arg(long, value_name = "TEXT")]
     pub(super) inactive: Vec<String>,
-    /// Set the user name for the row with this email address or name (may be repeated)
+    /// Set the user name for the row with this email address, ID or name (may be repeated). To tell
+    /// namesakes apart, add another cell of the row, or its line: 'Ann Lee/Sales', 'Ann Lee/line 7'
     #[arg(long = "rename", value_name = "ADDRESS=NAME", value_parser = rename)]
     pub(super) renames: Vec<Rename>,
+    /// Confirm that the row with this email address, ID or name owns the account of that name, even
+    /// though its address, ID or full name differs (may be repeated). `all` confirms every row
+    #[arg(long, value_name = "TEXT")]
+    pub(super) same_person: Vec<String>,
     /// Worksheet to read [default: the only visible sheet that lists people]
     #[arg(long, value_name = "NAME")]
     pub(super) sheet: Option<String>,
@@ -36,8 +41,9 @@ impl SheetArgs {
     }
 
     pub fn has_options_since_0_4(&self) -> bool {
-        let Self { columns, active, inactive, renames, sheet, encoding: _ } = self;
-        columns.len() + active.len() + inactive.len() + renames.len() > 0 || sheet.is_some()
+        let Self { columns, active, inactive, renames, same_person, sheet, encoding: _ } = self;
+        columns.len() + active.len() + inactive.len() + renames.len() + same_person.len() > 0
+            || sheet.is_some()
     }
 }
 

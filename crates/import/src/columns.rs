@@ -1,11 +1,12 @@
 //! Decides what each column holds: by `--column`, else by its title, else by its cells.
 
 use super::args::ColumnChoice;
+use super::id_columns;
 use super::names::{is_address, is_person, user_name};
 use super::status::{Status, truth, year};
 use super::table::{Table, is_capitalized};
 use super::text::Record;
-use super::titles::{Rank, Role, meaning};
+use super::titles::{Column, Rank, Role, meaning};
 use super::unreadable::Unreadable;
 use super::words::{is_same, key};
 use rustchat_chat::name::UserName;
@@ -32,13 +33,6 @@ const FEATURES: &str = "mfa 2fa 2sv factor sso vpn sync license licence billing"
 /// Stems of titles that may be above the answers or dates of a status.
 const LEAVING: &str = "leaver leaving left terminat offboard lastwork";
 const BELONGING: &str = "employed still disabl extern";
-
-#[derive(Clone, Copy)]
-pub(super) struct Column {
-    pub index: usize,
-    pub role: Role,
-    pub rank: Rank,
-}
 
 pub(super) struct Columns<'a> {
     pub table: &'a Table,
@@ -73,6 +67,8 @@ impl<'a> Columns<'a> {
         }
         columns.settle(Role::User, Self::role_of_user);
         columns.settle(Role::Name, Self::role_of_name);
+        let ids = id_columns::find(table, &columns.all);
+        columns.all.extend(ids);
         columns.keep_best();
         let has_both_names = columns.has(Role::FirstName) && columns.has(Role::LastName);
         if !columns.has_user_source() && !columns.has(Role::FullName) && !has_both_names {
@@ -119,7 +115,7 @@ impl<'a> Columns<'a> {
             _ if column.rank == Rank::Chosen => true,
             (Role::FullName, Role::FirstName | Role::LastName) => false,
             // A name or an address that gives the user name is still a name or an address.
-            (titled, Role::User) if titled.names_person() => true,
+            (titled, Role::User | Role::Id) if titled.names_person() => true,
             _ => column.index != index,
         });
         self.all.push(Column { index, role: *role, rank: Rank::Chosen });
@@ -322,8 +318,8 @@ impl<'a> Columns<'a> {
         self.all.retain(|column| column.role != Role::Ignore);
         self.all.sort_by_key(|column| (column.role, column.rank, column.index));
         self.all.dedup_by(|column, better| {
-            let adds_up =
-                column.role.is_status() || matches!(column.role, Role::Login | Role::Rooms);
+            let adds_up = column.role.is_status()
+                || matches!(column.role, Role::Login | Role::Rooms | Role::Id);
             column.role == better.role && !adds_up
         });
     }

@@ -2,13 +2,21 @@
 //!
 //! `text` or `workbook` gives rows of cells, `table` finds the titles among them, `columns` decides
 //! what each column holds, and `person` reads each row. `upgrade` reconciles the result with the
-//! accounts that version 0.3.0 made of the same list.
+//! accounts that version 0.3.0 made of the same list. `matching` then finds each row's account, and
+//! `leavers` the accounts without a row.
 
 pub mod args;
+mod budget;
 pub mod cell;
 mod columns;
+mod evidence;
+mod full_names;
+mod id_columns;
+mod identity;
 pub mod leavers;
+mod matching;
 mod names;
+mod owners;
 mod person;
 mod placeholder;
 pub mod row;
@@ -26,6 +34,7 @@ mod v0_3;
 mod words;
 mod workbook;
 
+pub use matching::Matches;
 pub use sheet::{Origin, Sheet};
 pub use unreadable::Unreadable;
 pub use upgrade::Upgrade;
@@ -35,8 +44,8 @@ use columns::Columns;
 use encoding_rs::{UTF_8, UTF_16BE, UTF_16LE};
 use jiff::civil::Date;
 use person::Person;
-use std::cmp::Reverse;
 use table::Table;
+use titles::Role;
 use unreadable::quoted;
 
 /// `today` tells whose last day has passed.
@@ -52,7 +61,6 @@ pub fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet, Unread
     if table.rows.is_empty() {
         return Err(Unreadable::Empty);
     }
-    sheet.is_cut = table.rows.last().is_some_and(|row| row.is_cut);
     let columns = Columns::find(&table, &args.columns)?;
     for heading in &table.headings {
         sheet.notes.push(format!("line {} is taken as a heading or a remark", heading.line));
@@ -63,6 +71,10 @@ pub fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet, Unread
             sheet.problems.push((record.line, problem));
         }
     }
+    sheet.id_column = id_columns::kind(&table, columns.with(Role::Id).next());
+    sheet.is_cut = table.rows.last().is_some_and(|row| row.is_cut)
+        || (sheet.is_unterminated && sheet.has_problem_in_last_row(&table));
+    sheet.selectors = summary::selectors(&sheet, &columns, args);
     sheet.notes.extend(summary::idle_options(&columns, args));
     Ok(sheet)
 }
@@ -79,8 +91,19 @@ fn table_of_text(
     if args.encoding.is_none() && ![UTF_8, UTF_16LE, UTF_16BE].contains(&encoding) {
         notes.push(format!("read as {}; if names look wrong, add --encoding", encoding.name()));
     }
-    let tables = text::tables(&text).into_iter().map(|records| Table::new(records, &args.columns));
-    tables.min_by_key(|table| Reverse(table.fit())).ok_or(Unreadable::Empty)
+    let mut best: Option<(Table, Option<u64>)> = None;
+    for records in text::tables(&text) {
+        let records = records?;
+        let long_cell = records.iter().find(|row| row.has_long_cell()).map(|row| row.line);
+        let table = Table::new(records, &args.columns);
+        if best.as_ref().is_none_or(|(best, _)| table.fit() > best.fit()) {
+            best = Some((table, long_cell));
+        }
+    }
+    match best.ok_or(Unreadable::Empty)? {
+        (_, Some(line)) => Err(Unreadable::LongCell(line)),
+        (table, None) => Ok(table),
+    }
 }
 
 fn table_of_workbook(

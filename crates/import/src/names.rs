@@ -1,5 +1,6 @@
 //! Recognizes addresses and people's names, and makes user names of them.
 
+use super::full_names::HONORIFICS;
 use super::row::Problem;
 use super::text;
 use super::words::{has_listed_word, unaccented};
@@ -11,7 +12,6 @@ const HEADING_WORDS: &str = "staff team teams people employees users members col
     department office company total confidential corp inc ltd llc gmbh mitarbeiter abteilung \
     resources customer management marketing engineering operations support services \
     addresses contacts recipients gesamt summe equipe personnel equipo";
-const HONORIFICS: [&str; 7] = ["dr", "prof", "mr", "mrs", "ms", "phd", "md"];
 
 /// `ann@example.org`, `Ann Lee <ann@example.org>` or the like.
 pub(super) struct Address<'a> {

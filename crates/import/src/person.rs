@@ -1,8 +1,10 @@
 //! Reads one row, once the columns are known.
 
-use super::args::SheetArgs;
+use super::args::{Rename, SheetArgs};
 use super::cell::unescape;
-use super::columns::{Column, Columns, USER_SOURCES};
+use super::columns::{Columns, USER_SOURCES};
+use super::evidence::{Entry, Listing};
+use super::identity::{ID_COLUMNS, Identity, Naming};
 use super::names::{
     Address, is_address, is_person, user_name, user_name_of_person, without_bullet,
 };
@@ -11,7 +13,7 @@ use super::row::{Password, Problem, SkipReason, SkippedRow, UserRow};
 use super::status::{Status, is_about_access, truth};
 use super::table::may_exclude;
 use super::text::Record;
-use super::titles::{Rank, Role, meaning};
+use super::titles::{Column, Rank, Role, meaning};
 use super::words::{is_same, unaccented};
 use jiff::civil::Date;
 use rustchat_chat::name::{NameError, RoomName, UserName};
@@ -28,6 +30,12 @@ const MARKS: [(&str, &str); 5] = [
     // Entra's template comes with such a row.
     ("example: ", "bot"),
 ];
+
+/// So many invalid room names of a row are reported.
+const INVALID_ROOMS: usize = 3;
+
+/// The value of `--same-person` for all rows. It is a reserved name.
+pub(super) const EVERYBODY: &str = "all";
 
 pub(super) struct Person<'a> {
     record: &'a Record,
@@ -102,9 +110,15 @@ impl<'a> Person<'a> {
         // The part before the @ of an outsider's address may be an employee's user name.
         let is_outsider = is_guest && !self.columns.has(Role::User);
         let name = if is_outsider { None } else { self.name().ok() };
-        let label = self.sources.first().unwrap_or(&self.full_name).clone();
-        let full_name = self.full_name.clone();
-        Ok(Some(SkippedRow { line: self.record.line, name, full_name, label, reason, cause }))
+        Ok(Some(SkippedRow {
+            line: self.record.line,
+            name,
+            full_name: self.full_name.clone(),
+            label: self.label().to_owned(),
+            reason,
+            cause,
+            identity: self.identity(),
+        }))
     }
 
     pub(super) fn user(&self) -> Result<UserRow, Problem> {
@@ -119,7 +133,62 @@ impl<'a> Person<'a> {
             password: self.password()?,
             rooms,
             invalid_rooms,
+            identity: self.identity(),
         })
+    }
+
+    /// Whom a row with a problem means, if that can be told.
+    pub(super) fn rejected(&self) -> Option<Entry> {
+        let entry = Entry {
+            line: self.record.line,
+            name: self.name().ok(),
+            full_name: self.full_name.clone(),
+            identity: self.identity(),
+            listing: Listing::Rejected,
+        };
+        (entry.name.is_some() || entry.identity.has_key()).then_some(entry)
+    }
+
+    fn label(&self) -> &str {
+        self.sources.first().unwrap_or(&self.full_name)
+    }
+
+    /// The title and the cell of each ID.
+    fn ids(&self) -> impl Iterator<Item = (&str, &str)> {
+        let indexes = self.columns.with(Role::Id).take(ID_COLUMNS).map(|column| column.index);
+        let ids = indexes.map(|index| (self.columns.table.title(index), self.record.cell(index)));
+        // Among numbers, a word such as "contractor" identifies nobody.
+        let allows_words = self.columns.is_chosen(Role::Id);
+        ids.filter(move |(_, cell)| {
+            cell.contains(|c: char| c.is_ascii_digit()) || (allows_words && !is_placeholder(cell))
+        })
+    }
+
+    fn identity(&self) -> Identity {
+        let address = is_address(&self.email).then_some(self.email.as_str());
+        let mut identity = Identity::new(self.ids(), address, &self.full_name);
+        identity.naming = match self.sources.first() {
+            _ if self.rename().is_some() => Naming::Chosen,
+            Some(text) if !is_address(text) => Naming::Listed,
+            _ => Naming::Derived,
+        };
+        let confirms = |typed: &String| typed == EVERYBODY || self.is_meant_by(typed);
+        identity.is_confirmed = self.args.same_person.iter().any(confirms);
+        identity
+    }
+
+    /// The texts by which an option can name this row, those that outlast more changes first.
+    pub(super) fn selectors(&self) -> impl Iterator<Item = String> {
+        let is_changing = |role: Role| role == Role::Password || role.is_status();
+        let is_shown = move |index: &usize| {
+            !self.columns.all.iter().any(|it| it.index == *index && is_changing(it.role))
+                && !matches!(meaning(self.columns.table.title(*index)), Some((Role::Password, _)))
+        };
+        let cells = (0..self.record.cells.len()).filter(is_shown).map(|it| self.record.cell(it));
+        let details = self.ids().map(|(_, id)| id).chain(cells).filter(|cell| !cell.is_empty());
+        let details = details.map(str::to_owned).chain([format!("line {}", self.record.line)]);
+        let address = is_address(&self.email).then(|| self.email.clone());
+        address.into_iter().chain(details.map(|detail| format!("{}/{detail}", self.label())))
     }
 
     /// Whether this row repeats titles, which would become a user.
@@ -140,16 +209,31 @@ impl<'a> Person<'a> {
         self.sources.iter().chain([&self.email, &self.full_name]).filter(|text| !text.is_empty())
     }
 
+    /// Accepts an address, an ID or a name, which may be followed by `/CELL` or `/line NUMBER`.
     pub(super) fn is_meant_by(&self, typed: &str) -> bool {
+        let has_detail = |detail: &str| {
+            is_same(detail, &format!("line {}", self.record.line))
+                || self.record.filled().any(|cell| is_same(detail, cell))
+        };
+        let mut splits = typed.match_indices('/').map(|(at, _)| (&typed[..at], &typed[at + 1..]));
+        self.is_called(typed)
+            || splits.any(|(who, detail)| self.is_called(who) && has_detail(detail))
+    }
+
+    fn is_called(&self, typed: &str) -> bool {
+        // A short number is more likely a status, as in `--inactive 3`.
+        let is_id = |(_, id)| typed.len() > 2 && is_same(typed, id);
         self.texts().any(|text| is_same(typed, text))
+            || self.ids().any(is_id)
             || self.listed_name().is_ok_and(|name| is_same(typed, name.as_str()))
     }
 
+    fn rename(&self) -> Option<&Rename> {
+        self.args.renames.iter().find(|rename| self.is_meant_by(&rename.person))
+    }
+
     fn name(&self) -> Result<UserName, Problem> {
-        match self.args.renames.iter().find(|rename| self.is_meant_by(&rename.person)) {
-            Some(rename) => Ok(rename.name.clone()),
-            None => self.listed_name(),
-        }
+        self.rename().map_or_else(|| self.listed_name(), |rename| Ok(rename.name.clone()))
     }
 
     fn listed_name(&self) -> Result<UserName, Problem> {
@@ -288,7 +372,10 @@ impl<'a> Person<'a> {
                     Ok(room) => {
                         rooms.insert(room);
                     }
-                    Err(why) => invalid.push((name.to_owned(), why)),
+                    Err(why) if invalid.len() < INVALID_ROOMS => {
+                        invalid.push((name.to_owned(), why))
+                    }
+                    Err(_) => {}
                 }
             }
         }

@@ -1,5 +1,6 @@
 //! The user in one row of a list, and the ways in which a row can be wrong.
 
+use super::identity::Identity;
 use rustchat_chat::limits::PASSWORD_BYTES;
 use rustchat_chat::name::{NameError, RoomName, UserName};
 use rustchat_chat::users::tokens::LABEL_BYTES;
@@ -14,6 +15,7 @@ pub struct UserRow {
     pub password: Password,
     pub rooms: BTreeSet<RoomName>,
     pub invalid_rooms: Vec<(String, NameError)>,
+    pub identity: Identity,
 }
 
 impl UserRow {
@@ -21,6 +23,7 @@ impl UserRow {
     pub(super) fn repeats(&self, other: &Self) -> bool {
         self.email.contains('@')
             && self.email.eq_ignore_ascii_case(&other.email)
+            && self.identity.is_same(&other.identity) != Some(false)
             && self.full_name == other.full_name
             && self.password == other.password
             && self.rooms == other.rooms
@@ -40,6 +43,7 @@ pub struct SkippedRow {
     pub reason: SkipReason,
     /// For people: the cell or the option that gave the reason.
     pub cause: String,
+    pub(super) identity: Identity,
 }
 
 /// If several apply, the first counts.
@@ -95,6 +99,19 @@ pub enum Problem {
          person, or --rename {row}={row} if not"
     )]
     OtherFullName { row: UserName, account: UserName },
+    #[error(
+        "the account {account} ({full_name:?}) may be somebody else's: add --same-person ADDRESS \
+         for the row that owns it, or --rename ADDRESS=NAME for a newcomer"
+    )]
+    Unsure { account: String, full_name: String },
+    #[error(
+        "the account {0} has another address or ID: add --same-person ADDRESS if they are one \
+         person (--same-person all after a change of domain or directory), or --rename ADDRESS=NAME \
+         for a newcomer"
+    )]
+    OtherIdentity(String),
+    #[error("the account {0} is somebody else's: add --rename ADDRESS=NAME with a free name")]
+    Taken(UserName),
     #[error("these are titles of columns: make them the first row, with one for the user name")]
     Titles,
     #[error("the row has more cells than there are columns: add titles, or quote the separator")]
@@ -124,6 +141,11 @@ pub enum Problem {
 }
 
 impl Problem {
+    /// Whether the row's cells may be in the wrong columns, or its address may be mistyped.
+    pub(super) const fn hides_person(&self) -> bool {
+        matches!(self, Self::Quote | Self::Titles | Self::Cells | Self::Address(_))
+    }
+
     /// Whether `--rename` or `--inactive` solves this without a change to the file.
     pub const fn is_about_name(&self) -> bool {
         matches!(

@@ -1,7 +1,10 @@
 //! The result of reading a list.
 
+use super::evidence::Entry;
+use super::id_columns::IdColumn;
 use super::person::Person;
 use super::row::{Problem, SkippedRow, UserRow};
+use super::table::Table;
 use jiff::civil::Date;
 use rustchat_chat::name::UserName;
 use std::collections::BTreeMap;
@@ -19,6 +22,13 @@ pub struct Sheet {
     /// Whether a text file has no line break after its last row.
     pub is_unterminated: bool,
     pub origin: Origin,
+    /// For the first rows whose name another row has, by line number: what `--rename` takes.
+    pub selectors: BTreeMap<u64, String>,
+    pub(super) id_column: IdColumn,
+    /// Rows whose only problem is that an earlier row has their name, but another ID or address.
+    pub(super) namesakes: Vec<UserRow>,
+    /// The people in the other rows with problems, as far as they can be told.
+    pub(super) rejected: Vec<Entry>,
     /// By line number. These rows are also in `problems`.
     pub(super) unclear: BTreeMap<u64, UnclearRow>,
     /// The index of each user in `rows`, while rows are being added.
@@ -52,7 +62,27 @@ impl Sheet {
         }
     }
 
+    /// Whether the last row has a problem that a cut through its last cell would explain.
+    pub(super) fn has_problem_in_last_row(&self, table: &Table) -> bool {
+        let Some((row, (line, problem))) = table.rows.last().zip(self.problems.last()) else {
+            return false;
+        };
+        let index = row.cells.len() - 1;
+        let cell = row.cell(index);
+        let is_start = table.values(index).any(|other| other != cell && other.starts_with(cell));
+        *line == row.line && (is_start || !matches!(problem, Problem::Status { .. }))
+    }
+
     pub(super) fn add(&mut self, person: &Person<'_>, today: Date) -> Result<(), Problem> {
+        let namesakes = self.namesakes.len();
+        self.try_add(person, today).inspect_err(|problem| {
+            if !problem.hides_person() && self.namesakes.len() == namesakes {
+                self.rejected.extend(person.rejected());
+            }
+        })
+    }
+
+    fn try_add(&mut self, person: &Person<'_>, today: Date) -> Result<(), Problem> {
         let skipped = person.skipped(today);
         if let Err(Problem::Status { .. }) = skipped
             && let Ok(row) = person.user()
@@ -67,10 +97,13 @@ impl Sheet {
             return Ok(());
         }
         let row = person.user()?;
-        // Numbering namesakes would swap their accounts when the next export has another order.
         if let Some(first) = self.positions.get(&row.name).and_then(|index| self.rows.get(*index)) {
             if !row.repeats(first) {
-                return Err(Problem::Twice(row.name, first.line));
+                let problem = Problem::Twice(row.name.clone(), first.line);
+                if row.identity.is_same(&first.identity) == Some(false) {
+                    self.namesakes.push(row);
+                }
+                return Err(problem);
             }
             self.notes.push(format!("line {} repeats {}, and is left out", row.line, row.email));
             return Ok(());

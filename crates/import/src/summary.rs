@@ -1,15 +1,20 @@
 //! Says which column became what.
 
 use super::args::SheetArgs;
-use super::columns::{Column, Columns, USER_SOURCES};
+use super::columns::{Columns, USER_SOURCES};
 use super::names::is_address;
-use super::person::Person;
+use super::person::{EVERYBODY, Person};
+use super::row::Problem;
+use super::sheet::Sheet;
 use super::status::Status;
-use super::titles::Role;
+use super::titles::{Column, Role};
 use super::words::{is_listed, key};
+use std::collections::BTreeMap;
 
 /// More columns than this are counted instead of named when they are left out.
 const NAMED_UNUSED: usize = 5;
+/// So many namesakes get advice. An error lists no more problems.
+const ADVISED: usize = 20;
 const UNLICENSED: &str = "unlicensed nichtlizenziert sanslicence sinlicencia";
 
 pub(super) fn notes(columns: &Columns<'_>) -> Vec<String> {
@@ -26,8 +31,37 @@ pub(super) fn idle_options(columns: &Columns<'_>, args: &SheetArgs) -> Vec<Strin
         !people.any(|person| person.is_meant_by(typed) || person.has_status(typed))
     };
     let options = args.inactive.iter().chain(args.renames.iter().map(|rename| &rename.person));
+    let options = options.chain(args.same_person.iter().filter(|typed| *typed != EVERYBODY));
     let warning = |typed| format!("warning: no row has the status, address or name {typed:?}");
     options.filter(is_idle).map(warning).collect()
+}
+
+/// For rows whose name an earlier row has, a text that means that row and none of its namesakes.
+pub(super) fn selectors(
+    sheet: &Sheet,
+    columns: &Columns<'_>,
+    args: &SheetArgs,
+) -> BTreeMap<u64, String> {
+    let rows = &columns.table.rows;
+    let person = |line: u64| {
+        let index = rows.binary_search_by_key(&line, |row| row.line).ok()?;
+        Some(Person::new(rows.get(index)?, columns, args))
+    };
+    let clashes = || {
+        sheet.problems.iter().filter_map(|(line, problem)| match problem {
+            Problem::Twice(name, first) => Some((*line, name, *first)),
+            _ => None,
+        })
+    };
+    let selector = |(line, name, first)| {
+        let active = clashes().filter(|other| other.0 != line && other.1 == name).map(|it| it.0);
+        let skipped = sheet.skipped.iter().filter(|row| row.name.as_ref() == Some(name));
+        let lines = [first].into_iter().chain(active).chain(skipped.map(|row| row.line));
+        let rivals: Vec<_> = lines.take(ADVISED).filter_map(person).collect();
+        let is_own = |text: &String| rivals.iter().all(|rival| !rival.is_meant_by(text));
+        Some((line, person(line)?.selectors().find(is_own)?))
+    };
+    clashes().take(ADVISED).filter_map(selector).collect()
 }
 
 fn used(columns: &Columns<'_>) -> String {
@@ -47,6 +81,7 @@ fn used(columns: &Columns<'_>) -> String {
         ("user", user.or_else(|| full_name.clone())),
         ("full name", full_name),
         ("email", of_role(Role::Email).or_else(|| labels(columns, has_addresses, " or "))),
+        ("ID", of_role(Role::Id)),
         ("password", of_role(Role::Password)),
         ("rooms", of_role(Role::Rooms)),
         ("status", labels(columns, is_status, ", ")),

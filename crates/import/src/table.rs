@@ -1,6 +1,7 @@
 //! Divides rows into headings, the titles of the columns, and people.
 
 use super::args::ColumnChoice;
+use super::budget::ROWS;
 use super::names::{has_heading_word, is_address, is_person, user_name};
 use super::placeholder::is_placeholder;
 use super::status::Status;
@@ -235,10 +236,13 @@ fn spread(rows: &[Record]) -> Option<Vec<Record>> {
         let single = |text: &str| Record { cells: vec![text.to_owned()], ..*row };
         for cell in row.filled() {
             if cell.split_whitespace().all(is_address) {
-                people.extend(cell.split_whitespace().map(single));
+                people.extend(cell.split_whitespace().take(ROWS + 1).map(single));
             } else if is_address(cell) || rows.len() == 1 {
                 people.push(single(cell));
             } else {
+                return None;
+            }
+            if people.len() > ROWS {
                 return None;
             }
         }

@@ -1,11 +1,13 @@
 //! Turns the bytes of a CSV file into rows of cells.
 
+use super::budget::{Budget, CELL_BYTES, COLUMNS};
 use super::unreadable::Unreadable;
 use encoding_rs::Encoding;
 use rustchat_tui::encoding::guess;
 
 /// The rarest in a name is first, and wins if several fit.
 const SEPARATORS: [u8; 4] = *b"\t;|,";
+const LINE_BYTES: usize = 1 << 20;
 /// The starts of other formats in which lists are exported.
 const DOCUMENTS: [&str; 9] = ["{\"", "{\n", "[{", "[\n", "<?xml", "<!", "<html", "<table", "%PDF"];
 
@@ -20,6 +22,10 @@ pub(super) struct Record {
 impl Record {
     pub(super) fn cell(&self, index: usize) -> &str {
         self.cells.get(index).map_or("", String::as_str)
+    }
+
+    pub(super) fn has_long_cell(&self) -> bool {
+        self.cells.iter().any(|cell| cell.len() > CELL_BYTES)
     }
 
     pub(super) fn filled(&self) -> impl Iterator<Item = &str> {
@@ -40,29 +46,39 @@ pub(super) fn decode(
     if is_malformed || text.contains('\0') {
         return Err(Unreadable::Encoding(encoding));
     }
+    // The CSV reader would take many times the size of such a line.
+    if text.lines().any(|line| line.len() > LINE_BYTES) {
+        return Err(Unreadable::TooLarge);
+    }
     Ok((text, encoding))
 }
 
 /// The rows, for each separator that the text may have.
-pub(super) fn tables(text: &str) -> Vec<Vec<Record>> {
+pub(super) fn tables(text: &str) -> impl Iterator<Item = Result<Vec<Record>, Unreadable>> {
     // Excel's way to name the separator.
-    if let Some(rest) = text.strip_prefix("sep=")
-        && let [separator, b'\n', ..] = rest.as_bytes()
-    {
-        return vec![records(rest, *separator)];
-    }
-    SEPARATORS.into_iter().map(|separator| records(text, separator)).collect()
+    let (text, separators) = match text.strip_prefix("sep=").map(|rest| (rest, rest.as_bytes())) {
+        Some((rest, [separator, b'\n', ..])) => (rest, vec![*separator]),
+        _ => (text, SEPARATORS.to_vec()),
+    };
+    separators.into_iter().map(move |separator| records(text, separator))
 }
 
-fn records(text: &str, separator: u8) -> Vec<Record> {
+fn records(text: &str, separator: u8) -> Result<Vec<Record>, Unreadable> {
     let mut options = csv::ReaderBuilder::new();
     options.delimiter(separator).has_headers(false).flexible(true);
     let mut all = Vec::new();
     let mut width_before = 0;
+    let mut budget = Budget::default();
+    let mut reader = options.from_reader(text.as_bytes());
+    let mut record = csv::StringRecord::new();
     // Valid UTF-8 in memory has no errors.
-    for record in options.from_reader(text.as_bytes()).into_records().flatten() {
-        let mut cells: Vec<String> = record.iter().map(cleaned).collect();
+    while reader.read_record(&mut record).unwrap_or(false) {
+        if record.len() > COLUMNS {
+            return Err(Unreadable::TooLarge);
+        }
+        let mut cells: Vec<String> = record.iter().map(bounded).collect();
         while cells.pop_if(|cell| cell.is_empty()).is_some() {}
+        cells.shrink_to_fit();
         // The reader's position is before the empty lines that it has skipped.
         let Some(position) = record.position() else { continue };
         let rest = text.get(position.byte() as usize..).unwrap_or_default();
@@ -73,10 +89,21 @@ fn records(text: &str, separator: u8) -> Vec<Record> {
             is_unended && (record.len() < width_before || rest.matches('"').count() % 2 == 1);
         width_before = record.len();
         if !cells.is_empty() {
+            budget.add_row()?;
+            cells.iter().try_for_each(|cell| budget.add_cell(0, cell.len()))?;
             all.push(Record { line: position.line() + skipped as u64, cells, is_cut });
         }
     }
-    all
+    Ok(all)
+}
+
+/// With a wrong separator, a stray quote may make one cell of the rest of the file. So a cell that is
+/// too long is only shortened here, and is an error if its table is the best.
+fn bounded(cell: &str) -> String {
+    let mut cell = cleaned(cell);
+    cell.truncate(cell.ceil_char_boundary(CELL_BYTES + 1));
+    cell.shrink_to_fit();
+    cell
 }
 
 /// Without spaces and invisible characters around it, and without quotes after a space.

@@ -41,6 +41,8 @@ pub(super) enum Role {
     /// Free text, which may be a status.
     #[value(skip)]
     Remark,
+    /// Stays the same when a person is renamed.
+    Id,
     Ignore,
 }
 
@@ -63,6 +65,13 @@ pub(super) enum Rank {
     Further,
     /// Known only without a remark in brackets, or by its cells.
     Guessed,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Column {
+    pub index: usize,
+    pub role: Role,
+    pub rank: Rank,
 }
 
 /// A title that is added here would change the user names of lists that are imported regularly.

@@ -14,8 +14,15 @@ pub enum Unreadable {
     Damaged,
     #[error("the workbook is encrypted: save it without a password")]
     Encrypted,
-    #[error("the workbook is too large for a list of users: copy the list to a new one")]
+    #[error("it is a binary workbook (.xlsb): save it as .xlsx or CSV")]
+    Binary,
+    #[error(
+        "it has too many rows, columns or cells for a list of users: copy only the list to a new \
+         file"
+    )]
     TooLarge,
+    #[error("a cell in line {0} is too long: close its quote, or put each person on a line")]
+    LongCell(u64),
     #[error("several sheets may list the people: choose one of {} with --sheet", quoted(.0))]
     SeveralSheets(Vec<String>),
     #[error("it has no such sheet: choose one of {} with --sheet", quoted(.0))]

@@ -3,6 +3,7 @@
 //! are the only evidence. Every decision made here adds a note to the output.
 
 use super::args::SheetArgs;
+use super::identity::{Identity, stored};
 use super::row::Problem;
 use super::sheet::{Origin, Sheet};
 use super::titles::Role;
@@ -15,6 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Upgrade<'a> {
     /// By current and former name.
     accounts: BTreeMap<&'a str, &'a UserEntry>,
+    /// The stored identities of all accounts.
+    digests: BTreeSet<&'a String>,
     has_newer_options: bool,
 }
 
@@ -33,7 +36,7 @@ impl<'a> Upgrade<'a> {
             accounts.extend(user.former_names.iter().map(|name| (name.as_str(), user)));
         }
         accounts.extend(users.iter().map(|user| (user.name.as_str(), user)));
-        Self { accounts, has_newer_options }
+        Self { accounts, digests: users.iter().flat_map(stored).collect(), has_newer_options }
     }
 
     /// Amends `current`, which is what the current rules made of `bytes`.
@@ -65,11 +68,17 @@ impl<'a> Upgrade<'a> {
         self.accounts.contains_key(name.as_str())
     }
 
+    /// Whether an account has the row's ID or address, which makes all guesses needless.
+    fn knows(&self, identity: &Identity) -> bool {
+        identity.keys().any(|key| self.digests.contains(key))
+    }
+
     /// Falls back to the old reading of a file that the current rules reject as a whole.
     fn accept_file(&self, why: &Unreadable, rows: Rows) -> Option<Sheet> {
         let mut existing = rows.values().map(|row| self.exists(&row.name));
         let is_safe = match why {
             Unreadable::TwoWords(_) => true,
+            Unreadable::TooLarge | Unreadable::LongCell(_) => false,
             // A new person may be marked as having left.
             Unreadable::MaybeStatus(_) => existing.all(|exists| exists),
             // The first row may hold titles, unless it has an account.
@@ -165,7 +174,9 @@ impl<'a> Upgrade<'a> {
             .filter(|user| !user.bot && !user.full_name.is_empty() && !listed.contains(&user.name))
             .map(|user| (&user.full_name, &user.name))
             .collect();
-        for row in sheet.rows.iter().filter(|row| !self.exists(&row.name)) {
+        for row in
+            sheet.rows.iter().filter(|it| !self.exists(&it.name) && !self.knows(&it.identity))
+        {
             let mut readings = std::iter::once(row).chain(old_rows.get(&row.line));
             if let Some(account) = readings.find_map(|it| unlisted.get(&it.full_name)) {
                 let line = row.line;
@@ -195,11 +206,17 @@ impl<'a> Upgrade<'a> {
             .filter_map(|person| Some((&self.accounts.get(person.1.as_str())?.name, *person)))
             .collect();
         let is_chosen = |name: &UserName| args.renames.iter().any(|rename| rename.name == *name);
+        let active = sheet.rows.iter().map(|row| (row.line, &row.identity));
+        let identities: BTreeMap<_, _> =
+            active.chain(sheet.skipped.iter().map(|row| (row.line, &row.identity))).collect();
         let mut claims = BTreeMap::<_, Vec<_>>::new();
         for (line, name, full_name) in people {
             let Some(old) = old_rows.get(&line) else { continue };
             let Some(account) = self.accounts.get(old.name.as_str()) else { continue };
-            if account.bot || self.exists(name) || is_chosen(name) {
+            let is_decided = identities.get(&line).is_some_and(|it| {
+                self.knows(it) || it.has_id_of(account).or(it.has_address_of(account)).is_some()
+            });
+            if account.bot || is_decided || self.exists(name) || is_chosen(name) {
                 continue;
             }
             let has_same_full_name = [&old.full_name, full_name].contains(&&account.full_name);

@@ -1,6 +1,7 @@
 //! Reads a list by the rules of version 0.3.0, to find out which accounts that version made of it.
 //! These rules are frozen, so they share no titles or heuristics with the current reader.
 
+use super::identity::Identity;
 use super::placeholder::is_placeholder;
 use super::row::{Password, UserRow};
 use super::text::{self, Record};
@@ -49,7 +50,7 @@ pub(super) struct Reading {
 
 pub(super) fn read(bytes: &[u8], encoding: Option<&'static Encoding>) -> Reading {
     let Ok((text, _)) = text::decode(bytes, encoding) else { return Reading::default() };
-    let readings = text::tables(&text).into_iter().map(|records| read_table(&records));
+    let readings = text::tables(&text).map_while(Result::ok).map(|records| read_table(&records));
     readings
         .min_by_key(|it| Reverse((it.isolated.len(), it.accepted.is_some())))
         .unwrap_or_default()
@@ -66,7 +67,8 @@ fn read_table(mut records: &[Record]) -> Reading {
     let columns = Columns::new(titles, records);
     let rows: Rows = records.iter().filter_map(|it| Some((it.line, columns.row(it)?))).collect();
     let names: BTreeSet<_> = rows.values().map(|row| &row.name).collect();
-    let is_accepted = !records.is_empty() && names.len() == records.len();
+    let is_whole = !records.iter().any(Record::has_long_cell);
+    let is_accepted = is_whole && !records.is_empty() && names.len() == records.len();
     let lenient = Columns::new(titles, &[]);
     let isolated = |it: &Record| Some((it.line, lenient.row(it).or_else(|| columns.row(it))?));
     Reading {
@@ -142,6 +144,7 @@ impl Columns {
             password,
             rooms: BTreeSet::new(),
             invalid_rooms: Vec::new(),
+            identity: Identity::default(),
         })
     }
 }

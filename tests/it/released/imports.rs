@@ -1,6 +1,6 @@
 //! A regular `user import` keeps working after an upgrade.
 
-use super::{Release, V0_3_0, per_release, replace};
+use super::{Release, V0_3_0, V0_4_0, per_release, replace};
 use crate::harness::{Cluster, PROGRAM, ends, program_at, texts};
 use crate::rooms;
 use serde_json::{Value, json};
@@ -81,4 +81,37 @@ fn the_same_lists_add_nobody_twice(release: Release) {
     assert_eq!(is_member(&cluster, "vic"), release > V0_3_0);
     import(&cluster, current, &format!("{ROOMS}noa,board\n"), &["--column", "rooms=Rooms"]);
     assert!(is_member(&cluster, "noa"));
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn accounts_of_0_4_0_are_adopted_once_all_servers_are_upgraded() {
+    let current = Path::new(PROGRAM);
+    let old = V0_4_0.program();
+    let mut cluster = Cluster::setup().real_hashes().of(2);
+    for node_id in [1, 2] {
+        cluster.node(node_id).runs_on(&old);
+    }
+    cluster.start_all();
+    cluster.leader();
+    let john = "Name,Email\nAnn Lee,ann@example.org\nJohn Smith,jsmith@example.org\n";
+    let jane = "Name,Email\nAnn Lee,ann@example.org\nJane Smith,jsmith@example.net\n";
+    import(&cluster, &old, john, &[]);
+    let nightly = ["--disable-missing", "--links"];
+
+    replace(&mut cluster, 1, current);
+    let (_, warnings) =
+        texts(&import(&cluster, current, &format!("{john}Cy Wu,cy@x.org\n"), &nightly));
+    assert!(warnings.contains("matched only by user name and full name"), "{warnings}");
+    std::fs::write(cluster.home().join("list.csv"), jane).unwrap();
+    let error = cluster.fails(65, &[&["user", "import", "list.csv"], &nightly[..]].concat());
+    assert!(error.contains(r#"jsmith ("John Smith") may be somebody else's"#), "{error}");
+
+    replace(&mut cluster, 2, current);
+    cluster.newest_format();
+    import(&cluster, current, john, &nightly);
+    let result: Value =
+        serde_json::from_slice(&import(&cluster, current, jane, &nightly).stdout).unwrap();
+    assert_eq!(result["disabled"], json!(["jsmith"]));
+    assert_eq!(result["users"][0]["user"], "jsmith2");
 }

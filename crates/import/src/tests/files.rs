@@ -140,3 +140,11 @@ fn an_escaped_cell_is_read_as_its_text() {
         assert_eq!(people(file.as_bytes(), None), [format!("jan2 {text}")]);
     });
 }
+
+#[test]
+fn a_cell_that_is_too_long_is_never_read_in_part() {
+    let recipients: String = (0..9_000).map(|number| format!("p{number}@example.org ")).collect();
+    assert_eq!(read_with(recipients, &[]).err(), Some(Unreadable::LongCell(1)));
+    let unclosed = format!("user,full name\nann,\"Ann\n{}", "bob,Bob\n".repeat(20_000));
+    assert_eq!(read_with(unclosed, &[]).err(), Some(Unreadable::LongCell(2)));
+}

@@ -10,8 +10,9 @@ fn user(name: &str) -> UserEntry {
 
 fn compare(list: &str, users: &[UserEntry]) -> Plan {
     let today = jiff::civil::date(2027, 1, 1);
-    let sheet = crate::read(list.as_bytes(), &SheetArgs::default(), today).unwrap();
-    Plan::new(&sheet, users, Some("Olga"))
+    let mut sheet = crate::read(list.as_bytes(), &SheetArgs::default(), today).unwrap();
+    let matches = crate::Matches::find(&mut sheet, users, true);
+    Plan::new(&sheet, &matches, users, Some("Olga"))
 }
 
 #[test]
@@ -85,5 +86,22 @@ fn an_incomplete_list_is_doubted() {
     ] {
         let plan = compare(&format!("user,full name,status\n{rows}"), &users);
         assert_eq!(plan.doubt, doubt, "{rows}");
+    }
+}
+
+#[test]
+fn a_small_team_may_lose_one_person_but_not_two() {
+    let users: Vec<_> = (1..=8).map(|number| user(&format!("p{number}"))).collect();
+    let rows = |end: u32| (1..=end).map(|number| format!("p{number}\n")).collect::<String>();
+    assert_eq!(compare(&rows(7), &users).doubt, None);
+    assert_eq!(compare(&rows(6), &users).doubt, Some(Doubt::TooMany { leavers: 2, people: 8 }));
+}
+
+#[test]
+fn a_status_that_is_cut_off_is_doubted() {
+    let users = [user("ann"), user("bob"), user("cy")];
+    for (status, doubt) in [("act", Some(Doubt::Cut)), ("preboarding", None)] {
+        let list = format!("user,status\nann,active\nbob,{status}");
+        assert_eq!(compare(&list, &users).doubt, doubt);
     }
 }

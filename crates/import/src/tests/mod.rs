@@ -3,6 +3,7 @@
 mod by_hand;
 mod directories;
 mod files;
+mod identities;
 mod leavers;
 mod upgrades;
 mod workbooks;

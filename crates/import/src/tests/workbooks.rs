@@ -3,7 +3,7 @@
 use super::*;
 
 fn file(name: &str) -> Vec<u8> {
-    std::fs::read(format!("{}/tests/lists/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    std::fs::read(format!("{}/../../tests/lists/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
 #[test]
@@ -51,4 +51,13 @@ fn a_wrong_checksum_of_a_sheet_is_noticed() {
     let position = bytes.windows(name.len()).rposition(|window| window == name).unwrap() - 30;
     bytes[position] ^= 1;
     assert_eq!(read_with(bytes, &[]).err(), Some(Unreadable::Damaged));
+}
+
+#[test]
+fn an_ods_file_has_typed_cells_comments_and_hidden_sheets() {
+    let bytes = file("typed.ods");
+    assert_eq!(outcome(&bytes, &[]), "ann/Ann O'Néil/, 5 Inactive, 6 Inactive");
+    assert_eq!(read_with(&bytes, &[]).unwrap().rows[0].password.given(), Some("940173"));
+    assert_eq!(outcome(&bytes, &["--sheet=old"]), "old//");
+    assert!(outcome(&bytes, &["--sheet=new"]).contains(r#""Old", "Staff""#));
 }

@@ -162,8 +162,8 @@ pub struct ImportArgs {
     /// and emergency accounts are exempt. Existing users in the file do not cause an error
     #[arg(long)]
     pub disable_missing: bool,
-    /// With --disable-missing: proceed even if more than 10% of users would be disabled, or the
-    /// file looks incomplete
+    /// With --disable-missing: proceed even if more than one user and more than 10% of users would be
+    /// disabled, or the file looks incomplete
     #[arg(long, requires = "disable_missing")]
     pub yes: bool,
     /// Instead of a password, give each user a one-time login link that lets them choose their own
@@ -176,6 +176,9 @@ pub struct ImportArgs {
     /// Write the passwords or login links to this new file, readable only by you
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+    /// Start the CSV with a byte order mark, which Excel needs to read names such as Müller
+    #[arg(long)]
+    pub bom: bool,
     #[command(flatten)]
     pub sheet: SheetArgs,
     #[command(flatten)]
@@ -198,6 +201,9 @@ pub struct LinksArgs {
     /// Write the login links to this new file, readable only by you
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+    /// Start the CSV with a byte order mark, which Excel needs to read names such as Müller
+    #[arg(long)]
+    pub bom: bool,
     #[command(flatten)]
     pub sheet: SheetArgs,
     #[command(flatten)]

@@ -29,6 +29,8 @@ pub(super) struct Recipient {
 pub(super) struct Handout<'a> {
     pub has_links: bool,
     pub as_json: bool,
+    /// Opt-in, since a script would take the mark for a part of the first title.
+    pub has_bom: bool,
     /// Takes the place of standard output.
     pub file: Option<&'a Path>,
     pub recipients: Vec<Recipient>,
@@ -89,6 +91,11 @@ impl Handout<'_> {
             return Ok(End::Done);
         };
         let text = format!("{text}. The list is in {}: delete it after use", file.display());
+        if !self.has_bom && !self.table().is_ok_and(|table| table.is_ascii()) {
+            warn(
+                "in Excel, open the list with Data > From Text/CSV as UTF-8, or add --bom next time",
+            );
+        }
         warn(&text);
         if !self.as_json {
             return Ok(End::Done);
@@ -143,7 +150,8 @@ impl Handout<'_> {
     fn table(&self) -> io::Result<String> {
         let mut table = csv::Writer::from_writer(Vec::new());
         if !self.recipients.is_empty() {
-            table.write_record(["user", "full_name", "email", self.title_of_secret()])?;
+            let user = if self.has_bom { "\u{feff}user" } else { "user" };
+            table.write_record([user, "full_name", "email", self.title_of_secret()])?;
         }
         for Recipient { user, full_name, email, secret } in &self.recipients {
             let [user, full_name, email] = [user, full_name, email].map(|text| cell::escape(text));
@@ -187,6 +195,7 @@ mod tests {
             let mut handout = Handout {
                 has_links: true,
                 as_json: false,
+                has_bom: false,
                 file: Some(&file),
                 recipients: ["ann", "bob", "cy"].map(recipient).into(),
                 fields: Map::new(),

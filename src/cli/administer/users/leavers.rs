@@ -9,7 +9,6 @@ use rustchat_cli_core::connection::api::ask;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_import::leavers::Plan;
-use rustchat_import::row::UserRow;
 use serde::Serialize;
 
 /// So many names of any length fit into [`rustchat_chat::limits::ADMIN_BODY`].
@@ -38,15 +37,26 @@ impl Leavers {
     }
 }
 
-/// Keeps a renamed user from getting a second account.
-pub(super) fn skip_renamed(plan: &Plan, rows: &mut Vec<UserRow>) {
-    rows.retain(|row| !plan.is_renamed(row));
+pub(super) fn report_renamed(plan: &Plan) {
     for (user, name) in &plan.listed_as {
         warn(&format!(
-            "{name} in the list is taken to be {user}, who had that name. If it is somebody \
-             else, run `rustchat user add {name}`"
+            "{name} in the list is taken to be {user}, who has that ID or address, or had that name"
         ));
     }
+}
+
+/// Disables the leavers of a list in which some rows have problems, and says what was done.
+pub(super) async fn disable_despite_problems(
+    args: &ImportArgs,
+    plan: Plan,
+) -> Result<String, Failure> {
+    if let Some(doubt) = plan.doubt.as_ref().filter(|_| !args.yes) {
+        return Ok(format!("nobody was added or disabled ({doubt})"));
+    }
+    Ok(match disable(args, plan).await?.disabled.len() {
+        count if count == 0 || args.dry_run => "nobody was added or disabled".to_owned(),
+        count => format!("users disabled: {count}, but nobody was added"),
+    })
 }
 
 /// Without `--disable-missing`, this only remarks on the leavers.
@@ -107,7 +117,7 @@ fn report(plan: &Plan, left: &LeftBehind, is_dry_run: bool) {
     remark("not active in the list, but spared as an emergency account or your own", &plan.spared);
     remark("listed as a guest or as not active yet, and left active", &plan.guests);
     remark("in the list, but disabled until `rustchat user enable NAME`", &plan.still_disabled);
-    let ambiguous = "warning: a bot or an inactive person has this name, too, and may hold the \
+    let ambiguous = "warning: a bot or another person has this name, too, and may hold the \
                      account. Give the active person another one with --rename";
     remark(ambiguous, &plan.ambiguous);
     for (old, new) in &plan.maybe_renamed {

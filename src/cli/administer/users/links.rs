@@ -16,7 +16,7 @@ use rustchat_cli_core::connection::api::ask;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
 use rustchat_cli_core::shared_args::AdminArgs;
-use rustchat_import::Sheet;
+use rustchat_import::{Matches, Sheet};
 use rustchat_wire::invitation;
 use serde_json::Map;
 use std::collections::BTreeMap;
@@ -73,6 +73,7 @@ pub(super) async fn renew(args: &LinksArgs) -> Outcome {
     let mut handout = Handout {
         has_links: true,
         as_json: args.call.json,
+        has_bom: args.bom,
         file: args.out.as_deref(),
         recipients: recipients(args).await?,
         fields: Map::new(),
@@ -121,8 +122,11 @@ pub(super) async fn renew(args: &LinksArgs) -> Outcome {
 
 async fn recipients(args: &LinksArgs) -> Result<Vec<Recipient>, Failure> {
     let mut addresses = BTreeMap::new();
-    if let Some(file) = &args.file {
-        let Sheet { rows, problems, .. } = sheet::read(file, &args.sheet)?;
+    let sheet = args.file.as_ref().map(|file| sheet::read(file, &args.sheet)).transpose()?;
+    let mut users = present_users(&args.call.admin).await?.0;
+    if let Some((file, mut sheet)) = args.file.as_ref().zip(sheet) {
+        Matches::find(&mut sheet, &users, true);
+        let Sheet { rows, problems, .. } = sheet;
         // Of two people with one name, the wrong one could be sent the link.
         if let Some((line, problem)) = problems.first() {
             let advice = "nothing was changed. Give the options of the import, such as --rename";
@@ -137,7 +141,6 @@ async fn recipients(args: &LinksArgs) -> Result<Vec<Recipient>, Failure> {
         full_name: user.full_name,
         secret: String::new(),
     };
-    let mut users = present_users(&args.call.admin).await?.0;
     if args.expired {
         users.retain(|user| user.link_expires_at.is_none());
     }

@@ -3,6 +3,7 @@
 pub(crate) mod args;
 mod export;
 mod handout;
+mod identities;
 mod known_secrets;
 mod leavers;
 mod links;

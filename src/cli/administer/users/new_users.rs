@@ -3,9 +3,8 @@
 
 use super::args::{AddUserArgs, ImportArgs};
 use super::handout::{Handout, LISTED, RESET, Recipient, warn_about};
-use super::leavers;
 use super::listed_rooms::Script;
-use super::{links, listed_rooms, sheet};
+use super::{identities, leavers, links, listed_rooms, sheet};
 use crate::cli::administer::print::print_secret;
 use rustchat_admin_api::progress::Progress;
 use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest, UserEntry};
@@ -55,17 +54,29 @@ pub(super) async fn add(args: &AddUserArgs) -> Outcome {
     print_secret(call.json, &text, "password", &secret, RESET)
 }
 
-/// Exits with 65, and adds nobody, if any row has a problem.
+/// Exits with 65, and adds nobody, if any row has a problem. Leavers are still disabled then, unless
+/// such a row may be anybody's.
 pub(super) async fn import(args: &ImportArgs) -> Outcome {
-    let (mut sheet, present) = sheet::read_for_import(args).await?;
-    let plan = Plan::new(&sheet, &present, args.call.admin.operator.as_deref());
+    let (mut sheet, matches, present) = sheet::read_for_import(args).await?;
+    let plan = Plan::new(&sheet, &matches, &present, args.call.admin.operator.as_deref());
     if args.disable_missing || args.skip_existing {
-        leavers::skip_renamed(&plan, &mut sheet.rows);
+        leavers::report_renamed(&plan);
     }
-    let (rows, validated) = new_rows(args, &mut sheet, &present).await?;
+    let (mut rows, validated) = new_rows(args, &mut sheet, &present).await?;
+    if !sheet.problems.is_empty() {
+        let result = if !args.disable_missing {
+            "nobody was added".to_owned()
+        } else if matches.has_unreadable_row {
+            "nobody was added or disabled".to_owned()
+        } else {
+            leavers::disable_despite_problems(args, plan).await?
+        };
+        return Err(rejection(args, &result, sheet, &present));
+    }
+    settle_passwords(args, &mut rows)?;
     let mut handout = handout(args, &rows);
     report_skipped(&sheet.skipped, &mut handout);
-    let mut target = None;
+    let mut cluster = None;
     if !rows.is_empty() {
         handout.check_file()?;
         let added = match validated {
@@ -73,13 +84,16 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
             None => validate(args, &rows).await?,
         };
         report_plan(args, &rows, &added);
-        target = Some(added.target);
+        cluster = Some(added);
     }
     let leavers = leavers::disable(args, plan).await?;
+    identities::store(args, &matches, &present).await?;
     if let Value::Object(fields) = json!(leavers) {
         handout.fields.extend(fields);
     }
-    let Some(target) = target else { return handout.print_plan(&leavers.summary(args.dry_run)) };
+    let Some(Added { target, stores_identities, .. }) = cluster else {
+        return handout.print_plan(&leavers.summary(args.dry_run));
+    };
     let who = match rows.as_slice() {
         [one] => format!("{} is", one.name),
         all => format!("{} users are", all.len()),
@@ -87,7 +101,10 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     if args.dry_run {
         return handout.print_plan(&format!("{who} ready to be added; nothing was changed"));
     }
-    let users = make_secrets(&rows, &target, &mut handout)?;
+    let mut users = make_secrets(&rows, &target, &mut handout)?;
+    for (user, row) in users.iter_mut().zip(&rows).filter(|_| stores_identities) {
+        user.identity = row.identity.digests(&user.name, &[]);
+    }
     handout.prepare()?;
     for (index, batch) in users.chunks(limits::ADDED_USERS).enumerate() {
         let sent = send(&args.call.admin, batch, args.links.then_some(args.valid), false).await;
@@ -116,7 +133,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
 }
 
 /// The rows of the file whose users do not exist yet, and the result of [`validate`] if their rooms
-/// needed it.
+/// needed it. Adds to the sheet's problems.
 async fn new_rows(
     args: &ImportArgs,
     sheet: &mut Sheet,
@@ -132,7 +149,7 @@ async fn new_rows(
     }
     let exists = |row: &UserRow| names.contains(row.name.as_str());
     let (existing, mut rows): (Vec<_>, Vec<_>) = sheet.rows.drain(..).partition(exists);
-    let mut problems = std::mem::take(&mut sheet.problems);
+    let problems = &mut sheet.problems;
     for row in &existing {
         if args.skip_existing {
             warn(&format!("{name}:{}: {} exists, and is left out", row.line, row.name));
@@ -155,23 +172,40 @@ async fn new_rows(
         };
         problems.extend(listed_rooms::check(&args.call.admin, &mut rows, &existing, script).await?);
     }
-    if !problems.is_empty() {
-        problems.sort_by_key(|(line, _)| *line);
-        let changed = if args.disable_missing { "added or disabled" } else { "added" };
-        let mut lines = vec![format!("nobody was {changed}; rows to correct: {}", problems.len())];
-        let listed = problems.iter().take(LISTED);
-        lines.extend(listed.map(|(line, problem)| format!("{name}:{line}: {problem}")));
-        if problems.iter().any(|(_, problem)| problem.is_about_name()) {
-            lines.push(NAME_REMEDIES.to_owned());
-        }
-        if args.links && present.iter().any(|user| user.awaits_password) {
-            lines.push(format!("`rustchat user links {name}` makes a lost list of links again"));
-        }
-        return Err(Failure::text(Kind::Data, lines.join("\n")));
+    Ok((rows, validated))
+}
+
+/// The error that lists the sheet's problems. `result` says what the import has done.
+fn rejection(args: &ImportArgs, result: &str, sheet: Sheet, present: &[UserEntry]) -> Failure {
+    let name = args.file.display();
+    let Sheet { mut problems, selectors, .. } = sheet;
+    problems.sort_by_key(|(line, _)| *line);
+    let mut lines = vec![format!("{result}; rows to correct: {}", problems.len())];
+    for (line, problem) in problems.iter().take(LISTED) {
+        let advice = match (problem, selectors.get(line)) {
+            (Problem::Twice(..), Some(selector)) => {
+                let selector = selector.replace('\'', r"'\''");
+                format!("; for a second person, add --rename '{selector}=NAME'")
+            }
+            _ => String::new(),
+        };
+        lines.push(format!("{name}:{line}: {problem}{advice}"));
     }
+    if problems.iter().any(|(_, problem)| problem.is_about_name()) {
+        lines.push(NAME_REMEDIES.to_owned());
+    }
+    if args.links && present.iter().any(|user| user.awaits_password) {
+        lines.push(format!("`rustchat user links {name}` makes a lost list of links again"));
+    }
+    Failure::text(Kind::Data, lines.join("\n"))
+}
+
+/// Drops the file's passwords if the users get links, or else checks that one request adds them all.
+fn settle_passwords(args: &ImportArgs, rows: &mut [UserRow]) -> Result<(), Failure> {
+    let name = args.file.display();
     if args.links {
         let remark = "the file's password is not used, because of --links";
-        warn_if(&rows, remark, |password| password.given().is_some());
+        warn_if(rows, remark, |password| password.given().is_some());
         rows.iter_mut().for_each(|row| row.password = Password::Missing);
     } else if rows.len() > limits::ADDED_USERS {
         let text = format!(
@@ -181,7 +215,7 @@ async fn new_rows(
         );
         return Err(Failure::text(Kind::Data, text));
     }
-    Ok((rows, validated))
+    Ok(())
 }
 
 /// Skipped rows do not change the exit code, so both the warnings and the JSON list them.
@@ -207,6 +241,7 @@ fn handout<'a>(args: &'a ImportArgs, rows: &[UserRow]) -> Handout<'a> {
     Handout {
         has_links: args.links,
         as_json: args.call.json,
+        has_bom: args.bom,
         file: args.out.as_deref(),
         recipients: rows.iter().map(recipient).collect(),
         fields,

@@ -6,7 +6,7 @@ use rustchat_admin_api::users::UserEntry;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_import::args::SheetArgs;
-use rustchat_import::{Sheet, Upgrade};
+use rustchat_import::{Matches, Sheet, Upgrade};
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read};
@@ -19,8 +19,10 @@ pub(super) fn read(file: &Path, args: &SheetArgs) -> Result<Sheet, Failure> {
     report(file, rustchat_import::read(&load(file)?, args, jiff::Zoned::now().date()))
 }
 
-/// Reads a list to import, and returns it with the cluster's users.
-pub(super) async fn read_for_import(args: &ImportArgs) -> Result<(Sheet, Vec<UserEntry>), Failure> {
+/// Reads a list to import, and matches it to the cluster's users.
+pub(super) async fn read_for_import(
+    args: &ImportArgs,
+) -> Result<(Sheet, Matches, Vec<UserEntry>), Failure> {
     let bytes = load(&args.file)?;
     let current = rustchat_import::read(&bytes, &args.sheet, jiff::Zoned::now().date());
     let users = present_users(&args.call.admin).await.map(|list| list.0);
@@ -30,8 +32,12 @@ pub(super) async fn read_for_import(args: &ImportArgs) -> Result<(Sheet, Vec<Use
         || args.sheet.has_options_since_0_4();
     // An unreadable file is reported even if the cluster is down.
     let upgrade = Upgrade::new(users.as_deref().unwrap_or_default(), has_newer_options);
-    let sheet = report(&args.file, upgrade.reconcile(current, &bytes, &args.sheet))?;
-    Ok((sheet, users?))
+    let mut sheet = report(&args.file, upgrade.reconcile(current, &bytes, &args.sheet))?;
+    let users = users?;
+    sheet.notes.clear();
+    let matches = Matches::find(&mut sheet, &users, args.disable_missing || args.skip_existing);
+    print_notes(&args.file, &sheet);
+    Ok((sheet, matches, users))
 }
 
 fn load(file: &Path) -> Result<Vec<u8>, Failure> {
@@ -41,8 +47,12 @@ fn load(file: &Path) -> Result<Vec<u8>, Failure> {
 fn report(file: &Path, sheet: Result<Sheet, impl Display>) -> Result<Sheet, Failure> {
     let name = file.display();
     let sheet = sheet.map_err(|why| Failure::text(Kind::Data, format!("{name}: {why}")))?;
-    sheet.notes.iter().for_each(|note| warn(&format!("{name}: {note}")));
+    print_notes(file, &sheet);
     Ok(sheet)
+}
+
+fn print_notes(file: &Path, sheet: &Sheet) {
+    sheet.notes.iter().for_each(|note| warn(&format!("{}: {note}", file.display())));
 }
 
 fn content(file: &Path) -> io::Result<Vec<u8>> {
