@@ -51,9 +51,14 @@ fn commands_in_the_documents_parse() {
             let Some(command) = command else { continue };
             seen += 1;
             let command = command.split(['|', '>', '<', '&']).next().unwrap_or("");
-            // Strips quotes, as a shell does.
-            let unquoted = command.split_whitespace().map(|word| word.trim_matches('\''));
-            let words = std::iter::once("rustchat").chain(unquoted);
+            // As in a shell, spaces within single quotes do not end a word.
+            let mut is_quoted = false;
+            let words = command.split(|c: char| {
+                is_quoted ^= c == '\'';
+                c.is_whitespace() && !is_quoted
+            });
+            let unquoted = words.filter(|word| !word.is_empty()).map(|word| word.replace('\'', ""));
+            let words = std::iter::once("rustchat".to_owned()).chain(unquoted);
             if let Err(why) = parser.try_get_matches_from_mut(words)
                 && why.use_stderr()
             {
