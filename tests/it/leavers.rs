@@ -191,6 +191,7 @@ fn small_files_that_expand_are_rejected_within_a_gibibyte() {
     const TOO_LARGE: &str = "too many rows, columns or cells";
     const STRAY: &str = "the row has more cells than there are columns";
     let cluster = Cluster::start(1);
+    cluster.newest_format();
     let fixture = |name: &str| project().join("tests/lists").join(name);
     let written = |name: &str, part: &str| {
         let file = cluster.home().join(name);
