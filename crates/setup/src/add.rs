@@ -4,6 +4,7 @@
 use super::args::AddServerArgs;
 use super::directory::ClusterDirectory;
 use super::files::NODES;
+use super::values::Values;
 use super::web::{Certificate, WebPlan};
 use super::{nodes_text, server};
 use rustchat_chat::ids::NodeId;
@@ -27,7 +28,8 @@ pub(crate) fn run(args: &AddServerArgs) -> Outcome {
     dir.web.check_host(&args.host)?;
     dir.set_text(nodes_text::with_server(&dir.text, node_id, &args.host)?)?;
     dir.save_with_keys(node_id)?;
-    let mut files = server::files(&dir.path, &dir.nodes, node_id, &args.data, &dir.web)?;
+    let mut files =
+        server::files(&dir.path, &dir.nodes, node_id, &args.data, &dir.web, Values::new())?;
     server::mark_as_added(&mut files);
     archive::write(&archive, &files)?;
     report(dir.node(node_id)?, &archive, &dir.path.join(NODES), &dir.web, args.json)

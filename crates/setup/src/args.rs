@@ -1,10 +1,11 @@
 //! Arguments of `rustchat setup`.
 
 use super::invitations::parse_count;
-use super::values::{parse_on_off, parse_setting};
+use super::values::{parse_key, parse_on_off, parse_setting};
 use super::web::{Certificate, parse_name};
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::text::units;
 use rustchat_cli_core::config::DISCOVERY_PORT;
 use rustchat_cli_core::connection::ssh::SshLogin;
 use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
@@ -12,6 +13,7 @@ use rustchat_cli_core::machine::setting_args::checked;
 use rustchat_cli_core::outcome::Failure;
 use rustchat_cli_core::shared_args::node_id_parser;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 #[derive(Clone, Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, group = only_with_ssh(["tls_cert", "tls_key"]))]
@@ -89,6 +91,16 @@ pub enum SetupCommand {
     Replace(ReplaceArgs),
     /// Perform a rolling upgrade over SSH: install this version on one server at a time
     Upgrade(UpgradeArgs),
+    /// Change settings or setup choices on all servers over SSH, and roll back if a server fails.
+    /// Without changes, report the differences between the hosts
+    Set(Box<SetArgs>),
+    /// Recover from a lost majority over SSH: continue from the surviving servers, and bring back
+    /// the others
+    Recover(RecoverArgs),
+    /// Restore a backup onto empty hosts over SSH, with the cluster's latest settings
+    Restore(RestoreArgs),
+    /// Create or update the cluster directory from one of the hosts, using only SSH access
+    Connect(ConnectArgs),
     /// Execute requests from a `setup` command that runs on another machine
     #[command(hide = true)]
     Agent {
@@ -156,6 +168,154 @@ pub struct UpgradeArgs {
     pub remote: RemoteArgs,
 }
 
+#[derive(Clone, Debug, Args)]
+pub struct SetArgs {
+    /// Settings of rustchat.toml to change, such as audit_days=90
+    #[arg(value_name = "KEY=VALUE", value_parser = parse_setting)]
+    pub settings: Vec<(String, toml::Value)>,
+    /// Return a setting to its default (may be repeated)
+    #[arg(long, value_name = "KEY", value_parser = parse_key)]
+    pub unset: Vec<String>,
+    /// Install a file that a setting names into /etc/rustchat, readable only by the service (may be
+    /// repeated)
+    #[arg(long, value_name = "FILE")]
+    pub file: Vec<PathBuf>,
+    /// Comma-separated node IDs of the servers to change [default: all]
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = node_id_parser())]
+    pub node: Vec<NodeId>,
+    /// Where the web UI's TLS certificate comes from. `own` also renews that certificate
+    #[arg(long, value_name = "CERTIFICATE")]
+    pub web: Option<Certificate>,
+    /// Shared host name for the web UI, or '' for none
+    #[arg(long, value_name = "HOST", value_parser = parse_name)]
+    pub web_name: Option<String>,
+    /// Enable or disable push notifications
+    #[arg(long, value_name = "on|off", num_args = 0..=1, default_missing_value = "on")]
+    #[arg(value_parser = parse_on_off)]
+    pub push: Option<bool>,
+    /// For --web acme: letsencrypt, letsencrypt-staging, or the ACME directory URL of another
+    /// certificate authority (CA)
+    #[arg(long, value_name = "AUTHORITY", value_parser = checked("acme"))]
+    pub acme: Option<String>,
+    /// For --web acme: your email address, for notices from the CA
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("acme_email"))]
+    pub acme_email: Option<String>,
+    /// For --web acme: root certificates to trust when connecting to a private CA
+    #[arg(long, value_name = "FILE")]
+    pub https_roots: Option<PathBuf>,
+    /// For --web public: your new or renewed TLS certificate
+    #[arg(long, value_name = "FILE", requires = "tls_key")]
+    pub tls_cert: Option<PathBuf>,
+    /// Private key for --tls-cert
+    #[arg(long, value_name = "FILE", requires = "tls_cert")]
+    pub tls_key: Option<PathBuf>,
+    /// UDP port for cluster discovery, or 0 to disable discovery
+    #[arg(long, value_name = "PORT")]
+    pub discovery: Option<u16>,
+    /// File containing a new URL of the same database, such as one with a new password
+    #[arg(long, value_name = "FILE")]
+    pub store_file: Option<PathBuf>,
+    /// Add a new private key to backup.key, and encrypt all further nightly backups only to it
+    #[arg(long, conflicts_with = "node")]
+    pub new_backup_key: bool,
+    /// Roll back if a restarted server is not healthy within this time
+    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = units::duration)]
+    pub within: Duration,
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub remote: RemoteArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RecoverArgs {
+    /// Backup from which to take the shards that only the lost servers had (may be repeated)
+    #[arg(long, value_name = "FILE")]
+    pub merge: Vec<PathBuf>,
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub rebuild: RebuildArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RestoreArgs {
+    /// Backup file on this machine
+    #[arg(value_name = "FILE")]
+    pub backup: PathBuf,
+    /// Also use hosts that still have data: stop their servers, and move the data aside
+    #[arg(long)]
+    pub move_aside: bool,
+    /// Do not resume push notifications, so that you can first revoke devices again
+    #[arg(long)]
+    pub keep_push_paused: bool,
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub rebuild: RebuildArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RebuildArgs {
+    /// Put a lost server on another host, such as 1=chat4.example (may be repeated)
+    #[arg(long, value_name = "ID=HOST", value_parser = parse_for_server)]
+    pub host: Vec<(NodeId, String)>,
+    /// Further private key for an encrypted backup. It stays on this machine [default: backup.key
+    /// in the cluster directory]
+    #[arg(long, value_name = "FILE")]
+    pub identity: Vec<PathBuf>,
+    /// Continue even if a part of the message history is lost
+    #[arg(long)]
+    pub partial_ok: bool,
+    /// Override a setting on the hosts that are installed (may be repeated)
+    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
+    pub set: Vec<(String, toml::Value)>,
+    /// File containing one server's database URL (may be repeated)
+    #[arg(long, value_name = "ID=FILE", value_parser = parse_for_server)]
+    pub store_file: Vec<(NodeId, String)>,
+    /// Install this in place of the certificate or credential file of the same name (may be
+    /// repeated)
+    #[arg(long, value_name = "FILE")]
+    pub file: Vec<PathBuf>,
+    #[command(flatten)]
+    pub remote: RemoteArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct ConnectArgs {
+    /// IP address or host name of any server of the cluster
+    #[arg(value_name = "HOST")]
+    pub host: String,
+    /// Cluster directory to create or update [default: the current directory if it is the
+    /// cluster's, otherwise ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    /// Log in as this user, who must be root or have sudo access [default: the one used last time,
+    /// otherwise ssh's default]
+    #[arg(long, value_name = "USER", value_parser = parse_user)]
+    pub ssh: Option<String>,
+    /// Binary, package or release archive of this version, for hosts that have another version and
+    /// cannot run this machine's binary. Nothing is installed
+    #[arg(long, value_name = "FILE")]
+    pub program: Vec<PathBuf>,
+}
+
+impl ConnectArgs {
+    pub(crate) fn remote(&self) -> RemoteArgs {
+        RemoteArgs {
+            ssh: Some(self.ssh.clone()),
+            program: self.program.clone(),
+            ..RemoteArgs::default()
+        }
+    }
+}
+
 const OVER_SSH: &str = "Over SSH";
 
 #[derive(Clone, Debug, Args)]
@@ -172,7 +332,7 @@ pub struct JoinArgs {
     pub store_file: Option<PathBuf>,
 }
 
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = OVER_SSH)]
 pub struct RemoteArgs {
     /// Install over SSH as this user, who must be root or have sudo access [default USER: the one
@@ -207,6 +367,12 @@ impl RemoteArgs {
 fn only_with_ssh(further: [&'static str; 2]) -> ArgGroup {
     let group = ArgGroup::new("with_ssh").args(["program", "dry_run", "yes", "skip_checks"]);
     group.args(further).multiple(true).requires("ssh")
+}
+
+fn parse_for_server(text: &str) -> Result<(NodeId, String), String> {
+    let parts = text.split_once('=').filter(|(_, value)| !value.is_empty());
+    let parsed = parts.and_then(|(id, value)| Some((NodeId(id.parse().ok()?), value.to_owned())));
+    parsed.ok_or_else(|| "begin with the server's node ID, as in 1=VALUE".to_owned())
 }
 
 fn parse_user(text: &str) -> Result<String, String> {

@@ -9,7 +9,7 @@ use crate::files::{
 use crate::values::{Values, dotted};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::StoreUrl;
-use rustchat_cli_core::config::settings::DEFAULT_FILE;
+use rustchat_cli_core::config::settings::{DEFAULT_FILE, declaration};
 use rustchat_cli_core::machine::archive::{PRIVATE, failed};
 use rustchat_cli_core::machine::installed::{CONFIG_DIR, Machine};
 use rustchat_cli_core::machine::service_user;
@@ -22,9 +22,6 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
-
-/// The settings that name a file which the server reads.
-const FILE_SETTINGS: [&str; 4] = ["tls_cert", "tls_key", "store_file", "https_roots"];
 
 #[derive(Clone, Default, Deserialize, Serialize)]
 pub(crate) struct Snapshot {
@@ -67,7 +64,8 @@ pub(crate) fn named_files(settings: &Values) -> Vec<PathBuf> {
     let is_separator = |c: char| c.is_whitespace() || "\"'=;&|<>()`".contains(c);
     let words = text("backup_copy").unwrap_or_default().split(is_separator);
     let of_copy = words.filter(|word| Path::new(word).parent() == Some(CONFIG_DIR.as_ref()));
-    let names = FILE_SETTINGS.into_iter().filter_map(text).chain(of_copy);
+    let keys = settings.keys().filter(|key| declaration(key).is_some_and(|it| it.is_file));
+    let names = keys.filter_map(|key| text(key)).chain(of_copy);
     names.map(|name| Path::new(CONFIG_DIR).join(name)).collect()
 }
 
@@ -109,6 +107,21 @@ impl Installation {
         }
         installation.add(&keys.join(WEB_FILE), web_certificate_file(), read_private)?;
         Ok(Self { settings, ..installation })
+    }
+
+    /// The lines of the changed units and of their environment files, without comments.
+    pub(crate) fn unit_lines(&self) -> impl Iterator<Item = (&Path, &str)> {
+        let texts = self
+            .files
+            .iter()
+            .filter_map(|(path, file)| Some((path, str::from_utf8(&file.bytes).ok()?)));
+        let units = texts.clone().filter(|(path, _)| path.starts_with(UNIT_CHANGES));
+        let named: Vec<_> = units.flat_map(|(_, text)| Unit(text.to_owned()).files()).collect();
+        let texts =
+            texts.filter(move |(path, _)| path.starts_with(UNIT_CHANGES) || named.contains(path));
+        let lines =
+            texts.flat_map(|(path, text)| text.lines().map(move |line| (path.as_path(), line)));
+        lines.filter(|(_, line)| !line.trim_start().starts_with(['#', ';']))
     }
 
     fn add(

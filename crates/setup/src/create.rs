@@ -4,6 +4,7 @@ use super::files::{NODES, PUBLIC};
 use super::invitations;
 use super::plan::ClusterPlan;
 use super::server::{self, archive_name};
+use super::values::Values;
 use super::web::{self, Certificate, WebPlan};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_cli_core::codes::new_code;
@@ -75,7 +76,8 @@ fn write(plan: &ClusterPlan) -> Result<Written, Failure> {
     }
     for node_id in (1..).map(NodeId).take(plan.hosts.len()) {
         tls::make_node(&keys, node_id, false, now)?;
-        let files = server::files(&plan.out, &nodes, node_id, &plan.data, &plan.web)?;
+        let files =
+            server::files(&plan.out, &nodes, node_id, &plan.data, &plan.web, Values::new())?;
         archive::write(&plan.out.join(archive_name(&plan.cluster, node_id)), &files)?;
     }
     let web_url = plan.web.urls(&nodes, NodeId(1)).into_iter().next();

@@ -11,6 +11,9 @@ pub(crate) const NODES: &str = "nodes.conf";
 pub(crate) const AUTHORITY: &str = "keys/cluster.crt";
 pub(crate) const HTTPS_ROOTS: &str = "https-roots.pem";
 
+/// Size limit of an unpacked archive, in bytes. A server's files have a few kilobytes.
+pub(crate) const LARGEST_ARCHIVE: u64 = 1 << 20;
+
 /// The administrator's own certificate.
 pub(crate) const TLS_CERT: &str = "fullchain.pem";
 pub(crate) const TLS_KEY: &str = "privkey.pem";
@@ -37,6 +40,7 @@ pub(crate) type HostFiles = BTreeMap<PathBuf, HostFile>;
 /// A file on a server's host.
 #[derive(Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub(crate) struct HostFile {
+    #[serde(with = "as_base64")]
     pub bytes: Vec<u8>,
     pub mode: u32,
     /// It belongs to the service's user.
@@ -61,4 +65,19 @@ pub(crate) fn placed(files: Files, into: &Path) -> HostFiles {
         (into.join(name), file)
     };
     files.into_iter().map(place).collect()
+}
+
+/// Bytes as a JSON string.
+pub(crate) mod as_base64 {
+    use base64::prelude::{BASE64_STANDARD, Engine};
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(crate) fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(&BASE64_STANDARD.encode(bytes))
+    }
+
+    pub(crate) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<Vec<u8>, D::Error> {
+        BASE64_STANDARD.decode(String::deserialize(from)?).map_err(D::Error::custom)
+    }
 }

@@ -2,7 +2,8 @@
 //! needs.
 
 use super::files::{
-    ADDED_LATER, AUTHORITY, HTTPS_ROOTS, HostFiles, NODES, SETTINGS, is_added_later, placed,
+    ADDED_LATER, AUTHORITY, HTTPS_ROOTS, HostFiles, LARGEST_ARCHIVE, NODES, SETTINGS,
+    is_added_later, placed,
 };
 use super::invitations;
 use rustchat_cli_core::config;
@@ -18,13 +19,13 @@ use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, fchown, lchown};
 use std::path::Path;
 
-/// Size limit of the unpacked archive, in bytes. A server's files have a few kilobytes.
-const LARGEST: u64 = 1 << 20;
-
 pub(crate) fn run(archive: &Path, into: &Path) -> Outcome {
     let files = match archive.to_str() {
-        Some("-") => archive::read(io::stdin().lock(), LARGEST),
-        _ => archive::read(File::open(archive).map_err(|why| failed(archive, &why))?, LARGEST),
+        Some("-") => archive::read(io::stdin().lock(), LARGEST_ARCHIVE),
+        _ => archive::read(
+            File::open(archive).map_err(|why| failed(archive, &why))?,
+            LARGEST_ARCHIVE,
+        ),
     };
     let wrong = |why: String| {
         let text = format!("{} is not an archive of `rustchat setup`: {why}", archive.display());

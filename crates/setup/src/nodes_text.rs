@@ -2,6 +2,8 @@
 
 use super::files::NODES;
 use super::server::{self, NODES_END};
+use super::settings_text;
+use super::values::quoted;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::{self, ConfigError, Nodes};
 use rustchat_cli_core::outcome::Failure;
@@ -53,6 +55,25 @@ fn checked(text: String) -> Result<String, Failure> {
     let hosts: Vec<_> = parse(&text)?.nodes.into_iter().map(|node| node.host).collect();
     server::check_reachable(&hosts).map_err(Failure::usage)?;
     Ok(text)
+}
+
+/// The text with each of these servers on its host.
+pub(crate) fn with_hosts(text: &str, hosts: &[(NodeId, String)]) -> Result<String, Failure> {
+    hosts.iter().try_fold(text.to_owned(), |text, (node_id, host)| with_host(&text, *node_id, host))
+}
+
+pub(crate) fn with_cluster_id(text: &str, id: &str) -> Result<String, Failure> {
+    settings_text::with(text, "cluster_id", Some(&quoted(id))).map_err(Failure::config)
+}
+
+/// The text with the hosts and the cluster ID of `model`.
+pub(crate) fn like(text: &str, model: &Nodes) -> Result<String, Failure> {
+    let hosts: Vec<_> = model.nodes.iter().map(|node| (node.node_id, node.host.clone())).collect();
+    let text = with_hosts(text, &hosts)?;
+    match model.cluster_id.filter(|id| parse(&text).is_ok_and(|own| own.cluster_id != Some(*id))) {
+        Some(id) => with_cluster_id(&text, &hex::encode(id)),
+        None => Ok(text),
+    }
 }
 
 #[cfg(test)]

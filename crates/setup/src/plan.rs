@@ -1,6 +1,7 @@
 //! The description of a new cluster, from options and questions, and its configuration files.
 
 use super::args::SetupArgs;
+use super::directory;
 use super::files::NODES;
 use super::invitations::parse_count;
 use super::server::{self, NODES_END};
@@ -65,7 +66,10 @@ impl ClusterPlan {
         if has_shared_host && (args.remote.ssh.is_some() || web.acme.is_some()) {
             return Err(Failure::usage("--ssh and --web acme need a host for each server"));
         }
-        let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
+        let out = args.out.clone().unwrap_or_else(|| match args.remote.ssh {
+            Some(_) => directory::default_path(&cluster),
+            None => format!("rustchat-{cluster}").into(),
+        });
         let push = match args.push {
             Some(given) => given,
             None if args.remote.ssh.is_some() && !web.push => push_over_ssh(args, asks, &out)?,

@@ -1,12 +1,15 @@
 //! The configuration of one server: its table in `nodes.conf`, its settings, and its archive.
 
-use super::files::{ADDED_LATER, AUTHORITY, HTTPS_ROOTS, NODES, SETTINGS};
+use super::files::{
+    ADDED_LATER, AUTHORITY, HTTPS_ROOTS, HostFile, NODES, SERVICE, SETTINGS, UNIT_CHANGES,
+};
 use super::invitations;
 use super::values::{Values, is_loopback, quoted};
 use super::web::WebPlan;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::{Nodes, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
 use rustchat_cli_core::machine::archive::{Files, failed};
+use rustchat_cli_core::machine::installed::STATE_DIR;
 use rustchat_cli_core::outcome::Failure;
 use rustchat_net::tls::WEB_FILE;
 use std::net::IpAddr;
@@ -61,15 +64,17 @@ pub(crate) fn archive_name(cluster: &str, node_id: NodeId) -> String {
 }
 
 /// The contents of a server's archive, from the cluster's directory `dir`. The server keeps its
-/// data under `below`.
+/// data under `below`, and has the `further` settings.
 pub(crate) fn files(
     dir: &Path,
     nodes: &Nodes,
     node_id: NodeId,
     below: &Path,
     web: &WebPlan,
+    further: Values,
 ) -> Result<Files, Failure> {
     let mut values = web.settings(nodes, node_id);
+    values.extend(further);
     values.insert("node".to_owned(), node_id.0.into());
     values.insert("data".to_owned(), quoted(&data(below, nodes, node_id).to_string_lossy()));
     let mut files = keys(dir, node_id)?;
@@ -108,6 +113,14 @@ pub(crate) fn settings(values: &Values) -> String {
         }
     };
     include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
+}
+
+/// Lets the service write to a data directory outside its own.
+pub(crate) fn data_drop_in(data: &Path) -> Option<(PathBuf, HostFile)> {
+    // Sorts before the override.conf of `systemctl edit`, which then wins.
+    let path = Path::new(UNIT_CHANGES).join(format!("{SERVICE}.d/10-setup.conf"));
+    let text = format!("[Service]\nReadWritePaths=\"{}\"\n", data.display());
+    (!data.starts_with(STATE_DIR)).then(|| (path, HostFile::public(text.into())))
 }
 
 #[cfg(test)]

@@ -1,11 +1,14 @@
 //! Hosts and other texts in the configuration files.
 
-use rustchat_cli_core::config::settings;
+use rustchat_cli_core::config::{secrets, settings};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// A server's settings by their dotted keys, such as `log.level`.
 pub(crate) type Values = BTreeMap<String, toml::Value>;
+
+/// The settings with the address of a listener.
+pub(crate) const LISTENERS: [&str; 4] = ["web", "hooks", "irc", "admin"];
 
 pub(crate) fn dotted(table: toml::Table) -> Values {
     let mut values = Values::new();
@@ -23,13 +26,30 @@ pub(crate) fn dotted(table: toml::Table) -> Values {
 /// Parses `KEY=VALUE`, with the value as a flag of `serve` has it.
 pub(crate) fn parse_setting(text: &str) -> Result<(String, toml::Value), String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, such as capacity=2")?;
+    let key = parse_key(key)?;
+    settings::check(&key, value)?;
+    Ok((key.clone(), settings::typed(&key, value)?))
+}
+
+/// Accepts the settings that `setup` can change.
+pub(crate) fn parse_key(key: &str) -> Result<String, String> {
     match key {
         "store" | "store_file" => Err("use --store-file".to_owned()),
         "node" | "nodes" | "keys" => Err(format!("setup chooses {key}")),
-        _ => {
-            settings::check(key, value)?;
-            Ok((key.to_owned(), settings::typed(key, value)?))
+        _ if settings::declaration(key).is_some() => Ok(key.to_owned()),
+        _ => Err(format!("unknown key {key:?}; `rustchat config show` lists them")),
+    }
+}
+
+/// A value without its secrets. Of a command, that leaves only the program.
+pub(crate) fn shown(key: &str, value: &toml::Value) -> String {
+    let is_secret = settings::declaration(key).is_some_and(|setting| setting.is_secret);
+    match value.as_str().filter(|_| is_secret).and_then(|text| text.split_once(' ')) {
+        Some((program, _)) if !program.contains(['=', ':']) => {
+            format!("\"{program} {}\"", secrets::HIDDEN)
         }
+        Some(_) => secrets::HIDDEN.to_owned(),
+        None => secrets::hidden_in(&value.to_string()),
     }
 }
 

@@ -1,11 +1,14 @@
 //! The choices about the page and push, and each server's settings for them. The cluster's
 //! directory keeps the choices, so that `setup add` can repeat them.
 
+use super::configuration::Installation;
 use super::files::{HTTPS_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
 use clap::ValueEnum;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::Nodes;
+use rustchat_cli_core::console::shell;
+use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_cli_core::machine::toml_file;
 use rustchat_cli_core::machine::web_certificate;
 use rustchat_cli_core::outcome::Failure;
@@ -14,7 +17,7 @@ use rustchat_net::tls::web_authority::{Host, Issued};
 use rustchat_server::web::Origin;
 use rustchat_wire::message::host_port;
 use serde::{Deserialize, Serialize};
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
 pub(crate) const FILE: &str = "web.toml";
@@ -42,7 +45,22 @@ pub enum Certificate {
     Proxy,
 }
 
-#[derive(Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+impl Certificate {
+    /// The choice that these settings amount to.
+    pub(crate) fn of(settings: &Values) -> Self {
+        let is_on = |key: &str| settings.get(key).is_some_and(|it| it.as_str() != Some("off"));
+        let web = settings.get("web").and_then(|it| it.as_str()?.parse::<SocketAddr>().ok());
+        match web {
+            None => Self::Off,
+            Some(_) if is_on("acme") => Self::Acme,
+            Some(_) if is_on("tls_cert") => Self::Public,
+            Some(web) if web.ip().is_loopback() && is_on("web_proxies") => Self::Proxy,
+            Some(_) => Self::Own,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub(crate) struct WebPlan {
     pub certificate: Certificate,
     /// The host name with the addresses of all servers.
@@ -60,6 +78,57 @@ impl WebPlan {
     /// Off for a directory without the file.
     pub(crate) fn read(dir: &Path) -> Result<Self, Failure> {
         Ok(toml_file::read(&dir.join(FILE))?.unwrap_or_default())
+    }
+
+    /// The choices that an installed server's settings amount to.
+    pub(crate) fn of(installation: &Installation) -> Self {
+        let Installation { settings, files, host, .. } = installation;
+        let certificate = Certificate::of(settings);
+        let is_acme = certificate == Certificate::Acme;
+        let of_acme = |key| Some(settings.get(key).filter(|_| is_acme)?.as_str()?.to_owned());
+        let roots =
+            of_acme("https_roots").and_then(|name| files.get(&Path::new(CONFIG_DIR).join(name)));
+        let is_shared =
+            |name: &String| !name.eq_ignore_ascii_case(host) && certificate != Certificate::Off;
+        Self {
+            certificate,
+            name: url_hosts(settings)
+                .next()
+                .filter(is_shared)
+                .filter(|_| has_own_url(installation)),
+            acme: of_acme("acme"),
+            acme_email: of_acme("acme_email"),
+            https_roots: roots.map(|file| String::from_utf8_lossy(&file.bytes).into_owned()),
+            push: settings.get("push").and_then(toml::Value::as_bool).unwrap_or_default(),
+        }
+    }
+
+    /// The options of `setup set` that lead from `old` to these choices; `None` if they are equal.
+    pub(crate) fn options_to_change(&self, old: &Self) -> Option<String> {
+        let mut options = Vec::new();
+        if self.certificate != old.certificate {
+            options.extend(
+                self.certificate.to_possible_value().map(|it| format!("--web {}", it.get_name())),
+            );
+            let files = "--tls-cert FILE --tls-key FILE".to_owned();
+            options.extend((self.certificate == Certificate::Public).then_some(files));
+        }
+        let has_acme = self.certificate == Certificate::Acme;
+        for (option, new, old, applies) in [
+            ("--web-name", &self.name, &old.name, self.certificate != Certificate::Off),
+            ("--acme", &self.acme, &old.acme, has_acme),
+            ("--acme-email", &self.acme_email, &old.acme_email, has_acme),
+        ] {
+            let value = shell::word(new.as_deref().unwrap_or_default());
+            options.extend((applies && new != old).then(|| format!("{option} {value}")));
+        }
+        if self.https_roots.is_some() && self.https_roots != old.https_roots {
+            options.push("--https-roots FILE".to_owned());
+        }
+        if self.push != old.push {
+            options.push(format!("--push {}", if self.push { "on" } else { "off" }));
+        }
+        (!options.is_empty()).then(|| options.join(" "))
     }
 
     /// Refuses a host for which no authority would issue a certificate.
@@ -143,6 +212,21 @@ impl WebPlan {
         let port = if before == 0 && !is_loopback(host) { PORT } else { OTHER_PORTS + before };
         Some((host, port))
     }
+}
+
+/// Whether browsers use the host name from `nodes.conf`, as `setup` arranges it.
+pub(crate) fn has_own_url(installation: &Installation) -> bool {
+    url_hosts(&installation.settings).any(|host| host.eq_ignore_ascii_case(&installation.host))
+}
+
+fn url_hosts(settings: &Values) -> impl Iterator<Item = String> {
+    let urls = settings.get("web_urls").and_then(toml::Value::as_array).into_iter().flatten();
+    let host = |url: &toml::Value| {
+        let address = url.as_str()?.split_once("://")?.1.trim_end_matches('/');
+        let without_port = address.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
+        Some(Host::parse(without_port.map_or(address, |(host, _)| host))?.to_string())
+    };
+    urls.filter_map(host)
 }
 
 pub(crate) fn parse_certificate(text: &str) -> Result<Certificate, String> {

@@ -11,6 +11,16 @@ use shell::Shell;
 use std::fs;
 use std::time::Duration;
 
+/// These need hosts with sshd and systemd.
+const OVER_SSH: [&str; 6] = [
+    "setup replace",
+    "setup upgrade",
+    "setup set",
+    "setup recover",
+    "setup restore",
+    "setup connect",
+];
+
 const SOON: Duration = Duration::from_secs(60);
 
 /// The commands that have no subcommands, such as `user add`.
@@ -49,8 +59,12 @@ fn every_command_has_an_example_that_works() {
 
     let is_run = |command: &String| match command.strip_prefix("bench ") {
         Some(job) => include_str!("../bench.rs").contains(&format!("example(\"{job}\"")),
-        None if matches!(command.as_str(), "setup replace" | "setup upgrade") => {
-            include_str!("../../packages/first-day").contains(&format!("rustchat {command} "))
+        None if OVER_SSH.contains(&command.as_str()) => {
+            let tests = [
+                include_str!("../../packages/first-day"),
+                include_str!("../../packages/day-two.sh"),
+            ];
+            tests.iter().any(|test| test.contains(&format!("rustchat {command} ")))
         }
         None => shell.seen.contains(command),
     };

@@ -37,8 +37,8 @@ fn libraries(options: &str) -> BTreeSet<String> {
     let mut tree = Command::new(env!("CARGO"));
     tree.args(["tree", "--locked", "--prefix", "none", "--format", "{p} {f}"]);
     let lines = output_lines(tree.args(options.split(' ')));
-    // The demo's binary lacks MongoDB, and it builds neither of the other two packages.
-    let differing = ["rustchat ", "rustchat-testing ", "tests-quick "];
+    // In the demo, the first two lack MongoDB, and the other two are not built.
+    let differing = ["rustchat ", "rustchat-cli-core ", "rustchat-testing ", "tests-quick "];
     let is_shared = |line: &String| !differing.iter().any(|name| line.starts_with(name));
     lines.into_iter().filter(|line| is_shared(line) && !line.ends_with("(*)")).collect()
 }

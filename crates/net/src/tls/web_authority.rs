@@ -122,6 +122,14 @@ pub fn issue(
     Ok(Issued { has_new_authority, fingerprint: octets.join(":"), hosts, left_out, last_valid_day })
 }
 
+/// Whether the certificate in this PEM text is valid for `host`.
+pub fn covers(pem: &[u8], host: &str) -> bool {
+    let parts = pem::parse_many(pem).unwrap_or_default();
+    let certificate = parts.iter().find(|part| part.tag() == CERTIFICATE_TAG);
+    let hosts = certificate.map(|part| hosts_in(part.contents())).unwrap_or_default();
+    Host::parse(host).is_some_and(|host| hosts.contains(&host))
+}
+
 fn make_authority(
     dir: &Path,
     cluster: &str,

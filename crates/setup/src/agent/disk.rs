@@ -1,16 +1,20 @@
 //! Files and the data directory on the agent's host.
 
-use crate::files::HostFiles;
-use rustchat_cli_core::machine::archive::failed;
+use crate::files::{HostFile, HostFiles};
+use rustchat_cli_core::config::settings::DEFAULT_FILE;
+use rustchat_cli_core::machine::archive::{PRIVATE, failed};
 use rustchat_cli_core::machine::data;
 use rustchat_cli_core::machine::effective_config::Effective;
-use rustchat_cli_core::machine::installed::{Machine, STATE_DIR, sources};
+use rustchat_cli_core::machine::installed::{CONFIG_DIR, Machine, STATE_DIR, sources};
 use rustchat_cli_core::machine::service::adopt_data;
 use rustchat_cli_core::machine::service_user;
 use rustchat_cli_core::machine::unready::Unready;
 use rustchat_cli_core::outcome::Failure;
-use std::os::unix::fs::{MetadataExt, chown, lchown};
-use std::path::Path;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::io::Write;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, lchown};
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// systemd does this for its own directory.
@@ -48,15 +52,72 @@ fn create_for(user: &service_user::User, dir: &Path) -> io::Result<()> {
     lchown(dir, Some(user.uid), Some(user.gid))
 }
 
-/// Keeps the owner and the mode, since the file may have a database's password.
 pub(super) fn replace_nodes(text: &str) -> Result<(), Failure> {
     let file = Machine::find(None)?.file.unwrap_or_default();
-    let replace = || {
-        let old = fs::metadata(&file)?;
-        rustchat_os::files::replace(&file, text.as_bytes(), old.mode())?;
-        chown(&file, Some(old.uid()), Some(old.gid()))
+    replace_keeping_owner(&file, &HostFile::public(text.into()))
+}
+
+/// An existing file keeps its owner and its mode, since it may have a password.
+pub(super) fn replace_keeping_owner(path: &Path, file: &HostFile) -> Result<(), Failure> {
+    let (mode, owner) = match fs::metadata(path) {
+        Ok(old) => (old.mode(), Some((old.uid(), old.gid()))),
+        Err(_) => {
+            let user = service_user::user().filter(|_| file.is_for_service);
+            (file.mode, user.map(|user| (user.uid, user.gid)))
+        }
     };
-    replace().map_err(|why| failed(&file, &why))
+    // The owner is set before the file appears, so that the server can read it at any time.
+    let replace = || {
+        let dir = path.parent().unwrap_or(Path::new("/"));
+        let mut draft = tempfile::NamedTempFile::new_in(dir)?;
+        draft.write_all(&file.bytes)?;
+        let (uid, gid) = owner.unzip();
+        chown(draft.path(), uid, gid)?;
+        draft.as_file().set_permissions(fs::Permissions::from_mode(mode & 0o777))?;
+        draft.as_file().sync_all()?;
+        draft.persist(path)?;
+        rustchat_os::files::sync_directory(dir)
+    };
+    replace().map_err(|why| failed(path, &why))
+}
+
+pub(super) fn remove(path: &Path) -> Result<(), Failure> {
+    match fs::remove_file(path) {
+        Err(why) if why.kind() != io::ErrorKind::NotFound => Err(failed(path, &why)),
+        _ => Ok(()),
+    }
+}
+
+/// Removes the keys that an interrupted installation has left, since each run makes new ones.
+pub(super) fn remove_unfinished(files: &HostFiles) -> Result<(), Failure> {
+    let keys = Path::new(CONFIG_DIR).join("keys");
+    let is_issued =
+        |path: &&PathBuf| path.starts_with(&keys) && path.extension() == Some("pem".as_ref());
+    match Path::new(DEFAULT_FILE).exists() {
+        true => Ok(()),
+        false => files.keys().filter(is_issued).try_for_each(|path| remove(path)),
+    }
+}
+
+pub(super) fn authority() -> Result<String, Failure> {
+    let file = Machine::find(None)?.keys().unwrap_or_default().join("cluster.crt");
+    fs::read_to_string(&file).map_err(|why| failed(&file, &why))
+}
+
+/// Reads a record of unfinished work from the configuration directory.
+pub(super) fn read_record<T: DeserializeOwned>(name: &str) -> Result<Option<T>, Failure> {
+    let file = Path::new(CONFIG_DIR).join(name);
+    let read = || Ok(serde_json::from_slice(&fs::read(&file)?)?);
+    match read() {
+        Err::<_, io::Error>(why) if why.kind() == io::ErrorKind::NotFound => Ok(None),
+        record => record.map(Some).map_err(|why| failed(&file, &why)),
+    }
+}
+
+pub(super) fn write_record(name: &str, record: &impl Serialize) -> Result<(), Failure> {
+    let file = Path::new(CONFIG_DIR).join(name);
+    let json = serde_json::to_vec(record).map_err(io::Error::from)?;
+    rustchat_os::files::replace(&file, &json, PRIVATE).map_err(|why| failed(&file, &why))
 }
 
 pub(super) fn replace_certificate(files: &HostFiles) -> Result<(), Failure> {

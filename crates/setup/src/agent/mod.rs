@@ -1,14 +1,17 @@
 //! `rustchat setup agent`: carries out the requests of `setup` on a host, as root. It ends with its
 //! standard input, so nothing goes on after the administrator's command has been interrupted.
 
+mod change;
 mod disk;
+mod recovery;
 mod service;
-mod survey;
+pub(crate) mod survey;
 
 use super::configuration::Installation;
 use super::files::BACKUP_TIMER;
-use super::protocol::{Request, VERSION};
+use super::protocol::{HostState, Request, VERSION};
 use super::{install, probe};
+use recovery::Backups;
 use rustchat_cli_core::connection::ssh::ANSWER;
 use rustchat_cli_core::console::output::output;
 use rustchat_cli_core::machine::effective_config::Effective;
@@ -29,11 +32,12 @@ const REJOIN: &str = "serve --rejoin --until-joined --until-stdin-closes --log-l
 pub(super) async fn run(package: Option<&Path>) -> Outcome {
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
     let mut listeners = JoinSet::new();
+    let mut backups = Backups::default();
     writeln!(output(), "{ANSWER}{VERSION}")?;
     while let Some(line) = lines.next_line().await? {
         let request = serde_json::from_str(&line).map_err(io::Error::from)?;
         let result = tokio::select! {
-            result = Box::pin(execute(request, package, &mut listeners)) => result,
+            result = Box::pin(execute(request, package, &mut listeners, &mut backups)) => result,
             _ = lines.next_line() => break,
         };
         writeln!(output(), "{ANSWER}{}", json!(result.map_err(|why| why.to_string())))?;
@@ -45,10 +49,15 @@ async fn execute(
     request: Request,
     package: Option<&Path>,
     listeners: &mut JoinSet<()>,
+    backups: &mut Backups,
 ) -> Result<Value, Failure> {
     match request {
         Request::Clock => return answer(now_ms()),
-        Request::Inspect { node_id } => return answer(service::inspect(node_id, package).await?),
+        Request::Inspect { node_id } => {
+            let (pending_change, repair) = (change::pending()?, recovery::unfinished()?);
+            let state = service::inspect(node_id, package).await?;
+            return answer(HostState { pending_change, repair, ..state });
+        }
         Request::HasData(dir) => return answer(disk::has_data(&dir)),
         Request::NetworkId => return answer(probe::network_id()),
         Request::Probe(probes) => return answer(probe::findings(&probes).await),
@@ -62,6 +71,7 @@ async fn execute(
         Request::InstallProgram => service::install(package).await?,
         Request::InstallFiles { files, data } => {
             disk::prepare(&data)?;
+            disk::remove_unfinished(&files)?;
             install::write(&files, CONFIG_DIR.as_ref(), service_user::user().as_ref())?;
         }
         Request::ReplaceNodes(text) => disk::replace_nodes(&text)?,
@@ -74,6 +84,21 @@ async fn execute(
         Request::Systemctl(args) => drop(service::output_of("systemctl", args).await?),
         Request::BackUp => service::back_up().await?,
         Request::CheckService => service::check().await?,
+        Request::Restart => service::restart().await?,
+        Request::Authority => return answer(disk::authority()?),
+        Request::ValidateChange(change) => return answer(change::validate(&change).await?),
+        Request::ApplyChange(change) => change::apply(change).await?,
+        Request::RollBackChange => change::roll_back().await?,
+        Request::CommitChange => change::commit()?,
+        Request::ForgetRemovedCopy => change::forget_removed_copy().await?,
+        Request::Plan => return recovery::plan().await,
+        Request::Recover { plans, cluster } => return recovery::recover(&plans, &cluster).await,
+        Request::RecordRepair(repair) => recovery::record(repair.as_ref())?,
+        Request::BeginReceiving => backups.begin_receiving()?,
+        Request::Receive(chunk) => backups.receive(&chunk)?,
+        Request::Consume(args) => return backups.consume(&args).await,
+        Request::BeginSending => backups.begin_sending().await?,
+        Request::Send => return answer(backups.send()?),
     }
     Ok(Value::Null)
 }

@@ -49,6 +49,26 @@ pub(super) async fn output_of(
     Err(Failure::text(Kind::Again, text))
 }
 
+/// The output of a program that also prints its result when it fails.
+pub(super) async fn stdout_of<const N: usize>(
+    program: &str,
+    args: [&str; N],
+) -> Result<String, Failure> {
+    let output = Command::new(program).args(args).stdin(Stdio::null()).output().await;
+    let output = output.map_err(|why| failed(program.as_ref(), &why))?;
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// Does not wait for the start, since a server may wait without end for a port or a disk.
+pub(super) async fn restart() -> Result<(), Failure> {
+    let old = property(SERVICE, "MainPID").await?;
+    output_of("systemctl", ["restart", "--no-block", SERVICE]).await?;
+    while old != "0" && property(SERVICE, "MainPID").await? == old {
+        tokio::time::sleep(POLL_INTERVAL / 10).await;
+    }
+    Ok(())
+}
+
 async fn property(unit: &str, name: &str) -> Result<String, Failure> {
     output_of("systemctl", ["show", "--value", "--property", name, unit]).await
 }
@@ -81,6 +101,7 @@ pub(super) async fn inspect(node_id: NodeId, package: Option<&Path>) -> Result<H
         is_program_installed,
         is_program_running: has_contents(&format!("/proc/{process}/exe"), &own),
         needs_package: !is_program_installed && package.is_none() && is_packaged().await,
+        ..HostState::default()
     })
 }
 

@@ -2,11 +2,14 @@
 //! reach nothing but SSH.
 
 use crate::protocol::{ClusterView, Gateways, Member, ServerView};
+use rustchat_chat::ids::ClusterId;
 use rustchat_cli_core::machine::installed::Machine;
 use rustchat_cli_core::outcome::Failure;
 use rustchat_cli_core::shared_args::TrustArgs;
+use rustchat_net::security::Security;
 use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::judge::judge;
+use rustchat_report::reason::Reason;
 use rustchat_report::shards::is_settled;
 use rustchat_report::table::table;
 use rustchat_report::{NodeReport, health};
@@ -29,18 +32,44 @@ pub(super) async fn run() -> Result<ClusterView, Failure> {
     for row in rows.iter_mut().filter(|row| row.addr == own_address) {
         row.addr = own.address().for_clients();
     }
-    let judgement = judge(&rows);
-    let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
-    Ok(ClusterView {
-        table: table(&rows, &judgement),
+    Ok(view(&rows, nodes.cluster_id.map(ClusterId)))
+}
+
+/// The cluster as this machine sees it.
+pub(crate) async fn of(targets: Vec<String>, security: Security) -> ClusterView {
+    view(&ask_and_confirm(targets, ANSWER_TIMEOUT, None, security).await, None)
+}
+
+/// `cluster` is the one to describe, if servers of a restored cluster's predecessor answer too.
+fn view(all: &[NodeReport], cluster: Option<ClusterId>) -> ClusterView {
+    let statuses = all.iter().filter_map(NodeReport::fresh);
+    let newest = statuses
+        .filter(|status| cluster.is_none_or(|id| id == status.cluster))
+        .max_by_key(|status| (!status.members.is_empty(), status.generation));
+    // A server that has no data yet knows neither its cluster nor its generation.
+    let is_current = |status: &Status| {
+        status.members.is_empty()
+            || newest.is_some_and(|it| {
+                (it.cluster, it.generation) == (status.cluster, status.generation)
+            })
+    };
+    let rows: Vec<_> =
+        all.iter().filter(|row| row.fresh().is_none_or(is_current)).cloned().collect();
+    let leader = judge(&rows).leader.and_then(|index| rows.get(index)?.fresh());
+    let members: Vec<_> = leader.iter().flat_map(|leader| &leader.members).map(member).collect();
+    let servers: Vec<_> = rows.iter().filter_map(NodeReport::fresh).map(server).collect();
+    let is_lost = |member: &Member| servers.iter().all(|server| server.node_id != member.node_id);
+    ClusterView {
+        table: table(all, &judge(all)),
+        cluster: newest.map(|status| status.cluster.to_string()),
+        generation: newest.map_or(0, |status| status.generation),
         leader: leader.map(|leader| leader.node_id),
-        members: leader.iter().flat_map(|leader| &leader.members).map(member).collect(),
-        servers: rows.iter().filter_map(NodeReport::fresh).map(server).collect(),
-        // It cannot settle while a further server is lost.
-        is_settled: is_settled(&rows)
-            || judgement.voters.is_some_and(|all| judgement.answered < all),
+        // It cannot settle while a further member is lost. A recovery makes those learners.
+        is_settled: is_settled(&rows) || members.iter().any(is_lost),
         is_upgrading: leader.is_some_and(|leader| leader.format < leader.known_format),
-    })
+        members,
+        servers,
+    }
 }
 
 fn member(member: &MemberView) -> Member {
@@ -64,6 +93,8 @@ fn server(status: &Status) -> ServerView {
         has_all_copies: health::copies(status).ok,
         has_last_copy: shards.is_some_and(|shards| !shards.last_copies(status.node_id).is_empty()),
         is_drained: status.draining && status.sessions == 0 && status.role != Role::Leader,
+        has_failed_reload: Reason::ReloadFailed.is_reported_by(status),
+        voters: status.members.iter().filter(|it| it.voter).map(|it| it.server.node_id).collect(),
         gateways: gateways(status),
     }
 }
@@ -73,7 +104,7 @@ fn gateways(status: &Status) -> Gateways {
     if has(GatewayFault::CertificatePending) && !has(GatewayFault::OrderFailed) {
         Gateways::Waiting
     } else if status.gateways.iter().any(|gateway| gateway.state == GatewayState::Unusable) {
-        Gateways::Unusable
+        if has(GatewayFault::OrderFailed) { Gateways::OrderFailed } else { Gateways::Unusable }
     } else {
         Gateways::Usable
     }

@@ -3,7 +3,7 @@
 use super::host::Host;
 use super::proposal::Proposal;
 use crate::probe::{self, Finding};
-use crate::protocol::{ClusterView, HostState, Member, Probe, Request, VERSION};
+use crate::protocol::{HostState, Probe, Request, VERSION};
 use crate::values::Values;
 use futures::future::try_join_all;
 use rustchat_cli_core::codes::new_code;
@@ -27,8 +27,10 @@ pub(super) fn identity(host: &Host, cluster_key: Option<&str>, proposal: &mut Pr
         "systemd does not run there: see docs/admin/install.md for other ways".to_owned()
     } else if has_another_server(state, cluster_key) {
         format!(
-            "it has another server, which is not overwritten. To give that up, stop it, and move \
-             {CONFIG_DIR} and {STATE_DIR} aside"
+            "it has another server, which is not overwritten. To manage that server, use its \
+             cluster directory, or get one with `rustchat setup connect {}`. To give up that server \
+             and its data, stop it, and move {CONFIG_DIR} and {STATE_DIR} aside",
+            node.host
         )
     } else {
         return;
@@ -61,15 +63,6 @@ pub(super) fn is_newer(version: &str) -> bool {
         text.split(['.', '-']).map_while(|part| part.parse().ok()).collect()
     };
     numbers(version) > numbers(VERSION)
-}
-
-/// Refuses a directory whose list of servers is out of date.
-pub(super) fn listing(listed: &[Node], view: &ClusterView, proposal: &mut Proposal) {
-    let is_listed = |member: &&Member| listed.iter().any(|node| node.node_id == member.node_id);
-    for member in view.members.iter().filter(|member| !is_listed(member)) {
-        let advice = "copy a server's nodes.conf into this directory";
-        proposal.refusals.push(format!("server {} is not listed: {advice}", member.node_id));
-    }
 }
 
 /// Checks a host that has no server yet.

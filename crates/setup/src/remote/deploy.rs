@@ -6,9 +6,9 @@ use super::proposal::{Proposal, interrupted};
 use super::waiting::{self, START_TIME};
 use super::{backup_key, checks};
 use crate::args::SetupArgs;
-use crate::files::{
-    BACKUP_SERVICE, HostFile, HostFiles, NODES, SERVICE, TLS_CERT, TLS_KEY, UNIT_CHANGES, placed,
-};
+use crate::directory::ClusterDirectory;
+use crate::files::{HostFiles, NODES, TLS_CERT, TLS_KEY, placed};
+use crate::given_files::read_certificate;
 use crate::plan::ClusterPlan;
 use crate::protocol::{ClusterView, Request, VERSION};
 use crate::web::{Certificate, WebPlan};
@@ -18,11 +18,10 @@ use rustchat_cli_core::config::{self, Nodes};
 use rustchat_cli_core::console::output::print_text;
 use rustchat_cli_core::console::shell;
 use rustchat_cli_core::machine::archive::failed;
-use rustchat_cli_core::machine::installed::{CONFIG_DIR, STATE_DIR};
+use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_net::tls::{self, web_authority};
 use std::path::Path;
-use std::time::SystemTime;
 
 /// Without this file, hosts that were all emptied would start an empty cluster with the old ID.
 const FOUNDED: &str = "founded";
@@ -43,7 +42,17 @@ pub(crate) async fn run(plan: &ClusterPlan, args: &SetupArgs) -> Outcome {
         create::directory(plan)?;
     }
     login.save(&plan.out)?;
+    let mut dir = ClusterDirectory::find(Some(&plan.out))?;
+    if dir.web != plan.web && hosts.iter().all(|host| !host.state.has_settings) {
+        plan.web.issue(&dir.path, &dir.nodes)?;
+        dir.web = plan.web.clone();
+        dir.save(Vec::new())?;
+    }
     start(plan, &nodes, &mut hosts, &certificate).await.map_err(interrupted)?;
+    for host in &mut hosts {
+        host.read_installation(&dir.cluster_key()?).await?;
+    }
+    dir.save(hosts.iter().filter_map(|host| host.installation.clone()).collect())?;
     waiting::for_gateways(&mut hosts).await?;
     report(plan, &nodes)
 }
@@ -54,33 +63,53 @@ fn certificate(plan: &ClusterPlan, args: &SetupArgs) -> Result<HostFiles, Failur
             "--web public goes with --tls-cert FILE and --tls-key FILE; --web acme needs neither",
         ));
     }
-    // A repeated run must not replace a working certificate with an unusable one.
-    if let Some((chain, key)) = args.tls_cert.clone().zip(args.tls_key.clone()) {
-        tls::PublicCertificate::new(chain, key).load(SystemTime::now())?;
-    }
-    let mut files = HostFiles::new();
-    for (name, file) in [(TLS_CERT, &args.tls_cert), (TLS_KEY, &args.tls_key)] {
-        let Some(file) = file else { continue };
-        let bytes = std::fs::read(file).map_err(|why| failed(file, &why))?;
-        files.insert(Path::new(CONFIG_DIR).join(name), HostFile::private(bytes));
-    }
-    Ok(files)
+    let files = read_certificate(args.tls_cert.as_deref().zip(args.tls_key.as_deref()))?;
+    Ok([TLS_CERT, TLS_KEY]
+        .map(|name| Path::new(CONFIG_DIR).join(name))
+        .into_iter()
+        .zip(files)
+        .collect())
 }
 
 /// Reads the servers of an existing directory, and refuses one that differs from the plan.
 fn earlier_nodes(plan: &ClusterPlan) -> Result<Nodes, Failure> {
     let nodes = config::read(&plan.out.join(NODES))?;
     let hosts: Vec<_> = nodes.nodes.iter().map(|node| node.host.as_str()).collect();
-    let difference = if nodes.cluster != plan.cluster || hosts != plan.hosts {
-        format!("cluster {:?} on {}", nodes.cluster, hosts.join(","))
-    } else if WebPlan::read(&plan.out)? != plan.web {
-        "other choices of --web or --push, which its web.toml has".to_owned()
+    let out = shell::path(&plan.out);
+    let text = if nodes.cluster != plan.cluster || hosts != plan.hosts {
+        format!(
+            "{out} was made for cluster {:?} on {}: repeat those options to continue it, change its \
+             hosts with `rustchat setup add` or `rustchat setup replace`, or choose another \
+             directory for a new cluster with --out",
+            nodes.cluster,
+            hosts.join(",")
+        )
     } else {
         return Ok(nodes);
     };
-    let advice = "repeat those options to continue it, or choose another directory with --out";
-    let text = format!("{} was made for {difference}: {advice}", plan.out.display());
     Err(Failure::text(Kind::Refused, text))
+}
+
+/// Installed servers keep their settings, so other choices need `setup set`.
+async fn check_choices(
+    plan: &ClusterPlan,
+    hosts: &mut [Host],
+    proposal: &mut Proposal,
+) -> Result<(), Failure> {
+    let Some(host) = hosts.iter_mut().find(|host| host.state.has_settings) else { return Ok(()) };
+    let installed = WebPlan::of(&host.ask(Request::Export).await?);
+    let Some(options) = plan.web.options_to_change(&installed) else { return Ok(()) };
+    let out = shell::path(&plan.out);
+    let text = format!(
+        "the servers have other choices, which this command keeps. To change them, run this:\n  \
+         rustchat setup set --dir {out} {options}"
+    );
+    // With unchanged options, the difference was made by hand.
+    match WebPlan::read(&plan.out)? == plan.web {
+        true => proposal.warnings.push(text),
+        false => proposal.refusals.push(text),
+    }
+    Ok(())
 }
 
 async fn check(plan: &ClusterPlan, nodes: &Nodes, hosts: &mut [Host]) -> Result<Proposal, Failure> {
@@ -90,11 +119,12 @@ async fn check(plan: &ClusterPlan, nodes: &Nodes, hosts: &mut [Host]) -> Result<
         checks::identity(host, key.as_deref(), &mut proposal);
     }
     proposal.check()?;
+    check_choices(plan, hosts, &mut proposal).await?;
     let cluster_exists = hosts.iter().any(|host| host.state.was_member);
     if plan.out.join(FOUNDED).exists() && hosts.iter().all(|host| !host.state.has_settings) {
         proposal.refusals.push(format!(
-            "all servers of this cluster are lost: restore a backup as docs/admin/recovery.md \
-             says, or move {} aside for a new cluster",
+            "all servers of this cluster are lost: restore a backup with `rustchat setup \
+             restore FILE`, or move {} aside for a new cluster",
             plan.out.display()
         ));
     }
@@ -132,16 +162,17 @@ fn steps(plan: &ClusterPlan, hosts: &[Host]) -> Vec<String> {
         };
         format!("Server {} on {}: {action}.", node.node_id, node.host)
     }));
-    if let Some(acme) = &plan.web.acme {
+    let is_new = hosts.iter().any(|host| !host.state.has_settings);
+    if let Some(acme) = plan.web.acme.as_ref().filter(|_| is_new) {
         steps.push(format!("Order certificates from {acme}, accepting its terms of service."));
     }
     if plan.web.certificate == Certificate::Public {
         steps.push(format!("Install your certificate as {TLS_CERT} and {TLS_KEY} on each."));
     }
-    steps.push(match plan.web.push {
+    steps.extend(is_new.then(|| match plan.web.push {
         true => "Turn on push, through the services of Apple, Google and others.".to_owned(),
         false => "Leave push off: without --push, a closed chat calls nobody.".to_owned(),
-    });
+    }));
     let how = match hosts.iter().filter(|host| host.state.has_settings).count() {
         kept if kept == hosts.len() => "with the settings that they have",
         0 => "encrypted",
@@ -149,22 +180,6 @@ fn steps(plan: &ClusterPlan, hosts: &[Host]) -> Vec<String> {
     };
     steps.push(format!("Turn on nightly backups, {how}."));
     steps
-}
-
-fn drop_ins(plan: &ClusterPlan) -> Result<HostFiles, Failure> {
-    let mut files = HostFiles::new();
-    let mut add = |unit: &str, line: String| {
-        // Sorts before the override.conf of `systemctl edit`, which then wins.
-        let path = Path::new(UNIT_CHANGES).join(format!("{unit}.d/10-setup.conf"));
-        files.insert(path, HostFile::public(format!("[Service]\n{line}\n").into()));
-    };
-    if let Some(recipient) = backup_key::recipient(&plan.out)? {
-        add(BACKUP_SERVICE, format!("Environment=RUSTCHAT_BACKUP_RECIPIENTS={recipient}"));
-    }
-    if !plan.data.starts_with(STATE_DIR) {
-        add(SERVICE, format!("ReadWritePaths=\"{}\"", plan.data.display()));
-    }
-    Ok(files)
 }
 
 async fn start(
@@ -179,10 +194,12 @@ async fn start(
             continue;
         }
         let node_id = host.node.node_id;
-        let own = server::files(&plan.out, nodes, node_id, &plan.data, &plan.web)?;
+        let recipient = backup_key::recipient(&plan.out)?;
+        let further = [(backup_key::SETTING.to_owned(), vec![recipient].into())].into();
+        let own = server::files(&plan.out, nodes, node_id, &plan.data, &plan.web, further)?;
         let mut files = placed(own, CONFIG_DIR.as_ref());
         files.extend(certificate.clone());
-        files.extend(drop_ins(plan)?);
+        files.extend(server::data_drop_in(&plan.data));
         host.install(files, server::data(&plan.data, nodes, node_id)).await?;
     }
     for host in &mut *hosts {

@@ -1,6 +1,7 @@
 //! A server's host, with the agent that runs on it.
 
 use super::program::Program;
+use crate::configuration::Installation;
 use crate::files::{BACKUP_TIMER, HostFiles, SERVICE};
 use crate::protocol::{ClusterView, HostState, Request, VERSION};
 use rustchat_cli_core::config::Node;
@@ -13,8 +14,12 @@ use std::path::PathBuf;
 
 pub(super) struct Host {
     pub node: Node,
-    /// It is read once, before any change.
+    /// It is read once, and then follows the changes that this command makes.
     pub state: HostState,
+    /// `None` until it is read, and for a host without a server of this cluster.
+    pub installation: Option<Installation>,
+    /// This command has run the nightly backup here, with or without success.
+    pub has_backed_up: bool,
     agent: Ssh,
 }
 
@@ -26,7 +31,13 @@ impl Host {
     ) -> Result<Self, Failure> {
         print_lines(&format!("Checking {}", node.host))?;
         let agent = start_agent(node, login, programs).await.map_err(|why| about(node, &why))?;
-        let mut host = Self { node: node.clone(), state: HostState::default(), agent };
+        let mut host = Self {
+            node: node.clone(),
+            state: HostState::default(),
+            installation: None,
+            has_backed_up: false,
+            agent,
+        };
         host.state = host.ask(Request::Inspect { node_id: node.node_id }).await?;
         Ok(host)
     }
@@ -79,7 +90,29 @@ impl Host {
     pub(super) async fn install(&mut self, files: HostFiles, data: PathBuf) -> Result<(), Failure> {
         self.report("installing")?;
         self.execute(Request::InstallProgram).await?;
-        self.execute(Request::InstallFiles { files, data }).await
+        self.execute(Request::InstallFiles { files, data }).await?;
+        self.state = self.ask(Request::Inspect { node_id: self.node.node_id }).await?;
+        Ok(())
+    }
+
+    pub(super) async fn read_installation(&mut self, cluster_key: &str) -> Result<(), Failure> {
+        let HostState { has_settings, has_node_key, cluster_key: own_key, .. } = &self.state;
+        if *has_settings && *has_node_key && own_key.as_deref() == Some(cluster_key) {
+            self.installation = Some(self.ask(Request::Export).await?);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn back_up(&mut self) -> Result<(), Failure> {
+        self.report("backing up")?;
+        self.has_backed_up = true;
+        self.execute(Request::BackUp).await
+    }
+
+    pub(super) async fn stop(&mut self) -> Result<(), Failure> {
+        self.systemctl(&["stop", SERVICE]).await?;
+        self.state.is_running = false;
+        Ok(())
     }
 
     pub(super) async fn start(&mut self, with_backups: bool) -> Result<(), Failure> {
@@ -91,7 +124,9 @@ impl Host {
             self.systemctl(&["enable", "--now", BACKUP_TIMER]).await?;
         }
         // A server may wait without end for a name or a disk.
-        self.systemctl(&["enable", "--now", "--no-block", SERVICE]).await
+        self.systemctl(&["enable", "--now", "--no-block", SERVICE]).await?;
+        self.state.is_running = true;
+        Ok(())
     }
 
     pub(super) fn report(&self, progress: &str) -> io::Result<()> {
@@ -102,18 +137,23 @@ impl Host {
 async fn start_agent(node: &Node, login: &SshLogin, programs: &[Program]) -> Result<Ssh, Failure> {
     let (mut ssh, answer) = login.run(&node.host, include_str!("bootstrap.sh")).await?;
     let mut words = answer.split(' ');
-    let program = Program::choose(programs, words.next().unwrap_or_default())?;
-    let input = if words.next() == Some(&program.sha256) {
-        b"installed\n".to_vec()
-    } else {
-        let header = format!("{} {}\n", program.format, program.bytes.len());
-        [header.as_bytes(), &program.bytes].concat()
+    let program = Program::choose(programs, words.next().unwrap_or_default());
+    let installed = words.next().filter(|sha256| !sha256.is_empty());
+    let input = match &program {
+        Ok(program) if installed != Some(&program.sha256) => {
+            let header = format!("{} {}\n", program.format, program.bytes.len());
+            [header.as_bytes(), &program.bytes].concat()
+        }
+        Err(why) if installed.is_none() => return Err(Failure::text(why.kind, why)),
+        // Without a file for this host, its own binary serves if it has this version.
+        _ => b"installed\n".to_vec(),
     };
     let version = ssh.exchange(&input).await.map_err(|why| {
         let advice = format!("--program FILE names another one, such as a release of {VERSION}");
         Failure::text(why.kind, format!("the program does not start there: {why}\n{advice}"))
     })?;
     if version != VERSION {
+        program?;
         return Err(Failure::usage(format!(
             "--program has version {version}: install that on this machine, too, and run this again"
         )));

@@ -2,7 +2,7 @@
 
 use crate::configuration::Installation;
 use crate::files::{HostFile, HostFiles, NODES, SETTINGS};
-use crate::values::{Values, quoted};
+use crate::values::{LISTENERS, Values, quoted};
 use rustchat_cli_core::config::{Node, StoreUrl};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_server::web::Origin;
@@ -13,11 +13,11 @@ use std::path::Path;
 use toml::Value;
 
 /// The new server has its own ID, and its files in the usual places.
-const OWN_SETTINGS: [&str; 3] = ["node", "nodes", "keys"];
-const OWN_STORE: &str = "own-store.url";
+pub(super) const OWN_SETTINGS: [&str; 3] = ["node", "nodes", "keys"];
+pub(super) const OWN_STORE: &str = "own-store.url";
 
 /// The administrator's choices, which override those of the other servers.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Overrides {
     pub settings: Values,
     /// The URL of the server's own store.
@@ -28,13 +28,16 @@ pub(super) struct Overrides {
 pub(super) struct Inherited {
     pub settings: Values,
     pub files: HostFiles,
+    /// The text of another server's `nodes.conf`.
+    pub nodes: String,
     pub warnings: Vec<String>,
     pub refusals: Vec<String>,
 }
 
 /// The server gets every setting and file that any other has, with the commonest value.
 pub(super) fn inherit(others: &[Installation], node: &Node, overrides: &Overrides) -> Inherited {
-    let mut new = Inherited::default();
+    let nodes = others.first().map(|other| other.nodes.clone()).unwrap_or_default();
+    let mut new = Inherited { nodes, ..Inherited::default() };
     let keys: BTreeSet<_> = others.iter().flat_map(|other| other.settings.keys()).collect();
     for key in keys {
         if !OWN_SETTINGS.contains(&key.as_str()) && !overrides.settings.contains_key(key) {
@@ -63,7 +66,16 @@ pub(super) fn inherit(others: &[Installation], node: &Node, overrides: &Override
 }
 
 impl Inherited {
+    /// Whether the setting may hold an address that only one host has.
+    pub(super) fn is_address(key: &str) -> bool {
+        LISTENERS.contains(&key) || key == "web_urls"
+    }
+
     fn inherit_setting(&mut self, others: &[Installation], node: &Node, key: &str) {
+        // Two preferred leaders would undo the choice.
+        if key == "preferred_leader" {
+            return;
+        }
         let translate =
             |other: &Installation| Some(translated(key, other.settings.get(key)?, other, node));
         let all: Option<Vec<_>> = others.iter().filter_map(translate).collect();
@@ -73,10 +85,6 @@ impl Inherited {
             return self.refusals.push(format!("each server has its own {key}: {advice}"));
         };
         if all.len() < others.len() || differ(&all) {
-            // Two preferred leaders would undo the choice.
-            if key == "preferred_leader" {
-                return;
-            }
             let advice = format!("--set {key}=VALUE chooses");
             self.warnings.push(format!("the other servers differ in {key}: {advice}"));
         }
@@ -86,7 +94,6 @@ impl Inherited {
     /// A server that joins must never open the database of another one.
     fn choose_store(&mut self, others: &[Installation], own: Option<&str>) {
         let urls: Vec<_> = others.iter().map(|other| other.database.as_deref()).collect();
-        let names_database = |url: &str| StoreUrl::Mongo(url.into()).with_database("").is_err();
         let is_taken = |url: &str| names_database(url) && urls.contains(&Some(url));
         let is_usable = match own {
             Some(url) => !is_taken(url),
@@ -110,9 +117,18 @@ impl Inherited {
     }
 }
 
+pub(super) fn names_database(url: &str) -> bool {
+    StoreUrl::Mongo(url.into()).with_database("").is_err()
+}
+
 /// Another server's value, for this one. `None` if it has an address of that server whose
 /// counterpart is unknown.
-fn translated(key: &str, value: &Value, from: &Installation, to: &Node) -> Option<Value> {
+pub(super) fn translated(
+    key: &str,
+    value: &Value,
+    from: &Installation,
+    to: &Node,
+) -> Option<Value> {
     if let Some(items) = value.as_array() {
         let items = items.iter().map(|item| translated(key, item, from, to));
         return items.collect::<Option<_>>().map(Value::Array);
@@ -129,7 +145,7 @@ fn translated(key: &str, value: &Value, from: &Installation, to: &Node) -> Optio
             let is_own = Origin::parse(text) == url(&from.host);
             if is_own { url(&to.host).ok()?.to_string() } else { text.to_owned() }
         }
-        "web" | "hooks" | "irc" | "admin" => match text.parse::<SocketAddr>() {
+        _ if LISTENERS.contains(&key) => match text.parse::<SocketAddr>() {
             Ok(at) if at.ip().is_loopback() || at.ip().is_unspecified() => text.to_owned(),
             Ok(at) if from.host.parse() == Ok(at.ip()) => {
                 SocketAddr::new(to.host.parse().ok()?, at.port()).to_string()

@@ -29,9 +29,9 @@ pub(super) struct Program {
 }
 
 impl Program {
-    /// Reads the running program if no file is given.
+    /// Reads the running program if no file is given, provided that it is one for Linux.
     pub(super) fn read_all(files: &[PathBuf]) -> Result<Vec<Self>, Failure> {
-        let own = [std::env::current_exe()?];
+        let own = Vec::from_iter(cfg!(target_os = "linux").then_some(std::env::current_exe()?));
         let files = if files.is_empty() { &own } else { files };
         let read = |file| Self::of(file, std::fs::read(file).map_err(|why| failed(file, &why))?);
         files.iter().map(PathBuf::as_path).map(read).collect()
@@ -58,7 +58,9 @@ impl Program {
     pub(super) fn choose<'a>(all: &'a [Self], architecture: &str) -> Result<&'a Self, Failure> {
         let of = |wanted: Option<&str>| all.iter().find(|program| program.architecture == wanted);
         let fitting = of(Some(architecture)).or_else(|| of(None));
-        fitting.ok_or_else(|| Failure::usage(format!("its processor is {architecture}: {ADVICE}")))
+        fitting.ok_or_else(|| {
+            Failure::usage(format!("it needs a binary for Linux on {architecture}: {ADVICE}"))
+        })
     }
 }
 

@@ -25,14 +25,21 @@ impl Proposal {
         Err(Failure::text(Kind::Refused, text))
     }
 
+    /// Several hosts may have caused the same warning.
+    pub(super) fn print_warnings(&self) {
+        for (index, warning) in self.warnings.iter().enumerate() {
+            if !self.warnings[..index].contains(warning) {
+                warn(&format!("warning: {warning}"));
+            }
+        }
+    }
+
     /// Returns `false` for a dry run.
     pub(super) async fn confirm(mut self, args: &RemoteArgs) -> Result<bool, Failure> {
         if args.skip_checks {
             self.warnings.append(&mut self.failed_checks);
         }
-        for warning in &self.warnings {
-            warn(&format!("warning: {warning}"));
-        }
+        self.print_warnings();
         if !self.failed_checks.is_empty() {
             self.refusals.append(&mut self.failed_checks);
             let advice = "Correct this and run the command again, or add --skip-checks.";

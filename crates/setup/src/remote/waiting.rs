@@ -16,7 +16,9 @@ pub(super) const START_TIME: Duration = Duration::from_secs(300);
 /// time.
 const CONTACT_TIME: Duration = Duration::from_secs(2 * 3600);
 /// The status shows the effect of a reload within this time.
-const RELOAD_TIME: Duration = Duration::from_secs(2);
+pub(super) const RELOAD_TIME: Duration = Duration::from_secs(2);
+/// A CA usually issues a certificate within this time.
+const ORDER_TIME: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -79,32 +81,52 @@ pub(super) async fn until(
     }
 }
 
+pub(super) const CERTIFICATE_ADVICE: &str =
+    "a certificate is missing or wrong: see the status above, and docs/admin/gateways.md";
+
 /// Prints the status once these servers have their certificates, and fails if one gets none.
 pub(super) async fn for_gateways(hosts: &mut [Host]) -> Result<(), Failure> {
-    let node_ids: Vec<_> = hosts.iter().map(|host| host.node.node_id).collect();
-    let any_has = |view: &ClusterView, state| {
-        let of = |node_id| view.server(node_id).map_or(Gateways::Waiting, |it| it.gateways);
-        node_ids.iter().any(|node_id| of(*node_id) == state)
-    };
+    // The cause of a failed order may have been corrected since an earlier run.
     let earlier = hosts[0].survey().await?;
-    let has_failed = |host: &&mut Host| {
-        let server = earlier.server(host.node.node_id);
-        host.state.is_running && server.is_some_and(|it| it.gateways == Gateways::Unusable)
-    };
-    // The cause may have been corrected since an earlier run. A reload orders again at once.
-    for host in hosts.iter_mut().filter(has_failed) {
-        host.systemctl(&["reload", SERVICE]).await?;
-        tokio::time::sleep(RELOAD_TIME).await;
-    }
-    let is_decided = |view: &ClusterView| !any_has(view, Gateways::Waiting);
-    let view = until(hosts, "the certificates are issued", START_TIME, &is_decided).await?;
+    let view = order_again(hosts, &earlier).await?;
     print_lines(&format!("\n{}", view.table))?;
-    if any_has(&view, Gateways::Unusable) {
-        let text = "the chat runs, but a certificate is missing or wrong: see the status above, \
-                    and docs/admin/gateways.md";
-        return Err(Failure::text(Kind::Again, text));
+    if !hosts.iter().all(|host| view.has_usable_gateways(host.node.node_id)) {
+        return Err(Failure::text(Kind::Again, format!("the chat runs, but {CERTIFICATE_ADVICE}")));
     }
     Ok(())
+}
+
+/// For servers that started one after the other. The first orders may have failed because the CA
+/// asked a host that did not answer yet.
+pub(super) async fn retry_certificates(hosts: &mut [Host]) -> Result<ClusterView, Failure> {
+    let earlier = for_certificates(hosts).await?;
+    order_again(hosts, &earlier).await
+}
+
+/// Waits until each server has its certificate, or has failed to get one.
+pub(super) async fn for_certificates(hosts: &mut [Host]) -> Result<ClusterView, Failure> {
+    let node_ids: Vec<_> = hosts.iter().map(|host| host.node.node_id).collect();
+    let is_decided =
+        |view: &ClusterView| node_ids.iter().all(|id| view.gateways(*id) != Gateways::Waiting);
+    until(hosts, "the certificates are issued", START_TIME, &is_decided).await
+}
+
+/// A reload makes a server order its certificate again at once.
+async fn order_again(hosts: &mut [Host], earlier: &ClusterView) -> Result<ClusterView, Failure> {
+    let mut failed = Vec::new();
+    for host in
+        hosts.iter_mut().filter(|it| earlier.gateways(it.node.node_id) == Gateways::OrderFailed)
+    {
+        host.systemctl(&["reload", SERVICE]).await?;
+        failed.push(host.node.node_id);
+    }
+    // The status shows the earlier failure until the new order succeeds.
+    let end = Instant::now() + ORDER_TIME;
+    let is_over = |view: &ClusterView| {
+        Instant::now() > end || failed.iter().all(|id| view.gateways(*id) != Gateways::OrderFailed)
+    };
+    until(hosts, "the certificates are ordered again", START_TIME, &is_over).await?;
+    for_certificates(hosts).await
 }
 
 #[cfg(test)]
@@ -115,18 +137,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_copy_may_take_any_time_while_the_server_has_a_leader() {
         let view = |has_leader| {
-            let server = ServerView {
-                node_id: NodeId(4),
-                version: String::new(),
-                has_joined: false,
-                has_leader,
-                is_voter: false,
-                obstacles: Vec::new(),
-                has_all_copies: false,
-                has_last_copy: false,
-                is_drained: false,
-                gateways: Gateways::Usable,
-            };
+            let server = ServerView { node_id: NodeId(4), has_leader, ..ServerView::default() };
             ClusterView { servers: vec![server], ..ClusterView::default() }
         };
         let mut copy = Deadline::of_copy(NodeId(4));

@@ -64,19 +64,19 @@ pub(super) fn run(
             with_store(&location, node_id, async |store| Ok(recover(&*store, &now, bump).await?));
         Ok((copy, recovered.await?))
     })?;
-    let mut steps = Vec::new();
+    let mut consequences = Vec::new();
     if choice.may_lose {
         let state = rollback::latest_state(survey);
-        steps = rollback::access(&state, &rfc3339(state.meta().last_at_ms));
+        consequences = rollback::access(&state, &rfc3339(state.meta().last_at_ms));
     }
-    steps.extend(merge_steps(&plans, &now));
+    let steps = [consequences.clone(), merge_steps(&plans, &now)].concat();
     let generation = now.generation + 1;
     let last = plan::LogPosition::from(recovered.last);
     if as_json {
         return print_json_line(json!({
             "cluster": now.cluster, "copy": copy, "generation": generation, "last": last,
             "node": now.id, "notes": steps, "uncommitted": recovered.uncommitted,
-            "warnings": warnings,
+            "warnings": warnings, "consequences": consequences,
         }));
     }
     print_line(&format!("a copy of the old data is in {copy}"))?;

@@ -102,7 +102,8 @@ impl Declaration {
         match self.kind {
             Kind::Number => text.parse::<u32>().map(Into::into).map_err(|why| why.to_string()),
             Kind::Switch => switch(text).map(Into::into),
-            Kind::Text | Kind::Amount => Ok(text.into()),
+            Kind::Amount => Ok(text.parse::<u32>().map_or_else(|_| text.into(), Into::into)),
+            Kind::Text => Ok(text.into()),
             Kind::List => Ok(text.split_terminator(',').collect::<Vec<_>>().into()),
         }
     }

@@ -1,0 +1,238 @@
+//! The hosts of an existing cluster. The cluster directory may be an old copy, so the list of hosts
+//! comes from the servers.
+
+use super::host::Host;
+use super::program::Program;
+use super::proposal::Proposal;
+use super::{backup_key, checks};
+use crate::args::RemoteArgs;
+use crate::configuration::Installation;
+use crate::directory::ClusterDirectory;
+use crate::nodes_text;
+use crate::protocol::ClusterView;
+use futures::future::join_all;
+use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::config::Node;
+use rustchat_cli_core::connection::ssh::SshLogin;
+use rustchat_cli_core::console::output::print_lines;
+use rustchat_cli_core::outcome::{Failure, Kind};
+
+/// A server, and the host that it is to have from now on.
+pub(super) type Move = (NodeId, String);
+
+pub(super) struct Cluster {
+    pub dir: ClusterDirectory,
+    /// The listed hosts that answer.
+    pub hosts: Vec<Host>,
+    /// The other listed hosts, each with the reason.
+    pub absent: Vec<(Node, Failure)>,
+    /// The cluster before any change.
+    pub view: ClusterView,
+    login: SshLogin,
+    programs: Vec<Program>,
+}
+
+impl Cluster {
+    /// Connects to all hosts, and updates `dir` in memory.
+    pub(super) async fn connect(
+        dir: ClusterDirectory,
+        args: &RemoteArgs,
+        moves: &[Move],
+    ) -> Result<Self, Failure> {
+        let login = args.login(&dir.path)?;
+        let programs = Program::read_all(&args.program)?;
+        let view = ClusterView::default();
+        let mut cluster =
+            Self { dir, hosts: Vec::new(), absent: Vec::new(), view, login, programs };
+        cluster.update(moves).await?;
+        Ok(cluster)
+    }
+
+    /// Applies the moves, and connects to the hosts that are new.
+    pub(super) async fn update(&mut self, moves: &[Move]) -> Result<(), Failure> {
+        let listed = self.dir.nodes.nodes.clone();
+        // The hosts that are learned in one round may know of a later change.
+        for _ in 0..3 {
+            // A move may conflict with an outdated list, and not with the current one.
+            let moved = nodes_text::with_hosts(&self.dir.text, moves);
+            self.dir.set_text(moved.unwrap_or_else(|_| self.dir.text.clone()))?;
+            if !self.connect_to_listed().await? {
+                break;
+            }
+            self.learn().await?;
+        }
+        self.dir.set_text(nodes_text::with_hosts(&self.dir.text, moves)?)?;
+        self.connect_to_listed().await?;
+        let nodes = &self.dir.nodes.nodes;
+        self.hosts.retain(|host| nodes.contains(&host.node));
+        self.absent.retain(|(node, _)| nodes.contains(node));
+        self.hosts.sort_by_key(|host| host.node.node_id);
+        let is_learned = |node: &&Node| {
+            !listed.iter().any(|old| is_same(old, node))
+                && !moves.iter().any(|(node_id, _)| *node_id == node.node_id)
+        };
+        for Node { node_id, host, .. } in nodes.iter().filter(is_learned) {
+            print_lines(&format!(
+                "This directory was out of date: server {node_id} is on {host}."
+            ))?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether it has tried a host.
+    async fn connect_to_listed(&mut self) -> Result<bool, Failure> {
+        let key = self.dir.cluster_key()?;
+        let mut has_tried = false;
+        for node in &self.dir.nodes.nodes {
+            let connected = self.hosts.iter_mut().map(|host| &mut host.node);
+            let mut tried = connected.chain(self.absent.iter_mut().map(|(node, _)| node));
+            if let Some(tried) = tried.find(|tried| is_same(tried, node)) {
+                *tried = node.clone();
+                continue;
+            }
+            has_tried = true;
+            let connect = async {
+                let mut host = Host::connect(node, &self.login, &self.programs).await?;
+                host.read_installation(&key).await.map(|()| host)
+            };
+            match connect.await {
+                Ok(host) => self.hosts.push(host),
+                Err(why) if why.kind == Kind::Again => self.absent.push((node.clone(), why)),
+                Err(why) => return Err(why),
+            }
+        }
+        Ok(has_tried)
+    }
+
+    /// Takes the list of servers from the newest `nodes.conf`, and their hosts from the leader. A
+    /// replaced host may have come back, with an old list and an old view.
+    async fn learn(&mut self) -> Result<(), Failure> {
+        let installed = self.hosts.iter_mut().filter(|host| host.installation.is_some());
+        let surveys = join_all(installed.map(Host::survey)).await;
+        let mut views: Vec<_> = surveys.into_iter().flatten().collect();
+        let all = self.installations();
+        let Some(newest) = all.iter().max_by_key(|it| it.nodes_modified_s) else { return Ok(()) };
+        let id = nodes_text::parse(&newest.nodes)?.cluster_id.map(hex::encode);
+        views.retain(|view| id.is_none() || view.cluster.is_none() || view.cluster == id);
+        let rank =
+            |view: &ClusterView| (view.generation, view.leader.is_some(), view.servers.len());
+        self.view = views.into_iter().max_by_key(rank).unwrap_or_default();
+
+        let is_member = |it: &&Installation| {
+            self.view.member(it.node_id).is_some_and(|member| member.host == it.host)
+        };
+        let saved = self.dir.saved.servers.iter().map(|it| it.nodes_modified_s).max();
+        let source = match self.view.leader {
+            Some(_) => all.iter().filter(is_member).max_by_key(|it| it.nodes_modified_s),
+            None => Some(newest).filter(|newest| Some(newest.nodes_modified_s) >= saved),
+        };
+        if let Some(source) = source {
+            self.dir.learn(source)?;
+        }
+        let members = self.view.members.iter().map(|member| member.node_id);
+        let hosts = members.filter_map(|id| Some((id, self.view.member(id)?.host.clone())));
+        self.dir.set_text(nodes_text::with_hosts(&self.dir.text, &hosts.collect::<Vec<_>>())?)
+    }
+
+    /// Whether the cluster has this server, and not only a command's options.
+    pub(super) fn is_known(&self, node_id: NodeId) -> bool {
+        let installations = self.installations();
+        let texts = installations.iter().chain(&self.dir.saved.servers).map(|it| &it.nodes);
+        let lists = texts.filter_map(|text| nodes_text::parse(text).ok());
+        self.view.member(node_id).is_some()
+            || lists
+                .chain([self.dir.saved_nodes.clone()])
+                .flat_map(|it| it.nodes)
+                .any(|it| it.node_id == node_id)
+    }
+
+    pub(super) fn installations(&self) -> Vec<Installation> {
+        self.hosts.iter().filter_map(|host| host.installation.clone()).collect()
+    }
+
+    pub(super) fn host(&mut self, node_id: NodeId) -> Result<&mut Host, Failure> {
+        self.dir.node(node_id)?;
+        let why = self.absent.iter().find(|(node, _)| node.node_id == node_id);
+        self.hosts.iter_mut().find(|host| host.node.node_id == node_id).ok_or_else(|| {
+            Failure::text(Kind::Again, why.map(|(_, why)| why.to_string()).unwrap_or_default())
+        })
+    }
+
+    /// Moves the selected hosts to the front, and returns them.
+    pub(super) fn front(&mut self, is_selected: impl Fn(&Host) -> bool) -> &mut [Host] {
+        self.hosts.sort_by_key(|host| !is_selected(host));
+        let count = self.hosts.iter().filter(|host| is_selected(host)).count();
+        &mut self.hosts[..count]
+    }
+
+    /// The IDs of the given servers, else of all members. Fails unless each has a server that can
+    /// be reached.
+    pub(super) fn select(
+        &mut self,
+        given: &[NodeId],
+        proposal: &mut Proposal,
+    ) -> Result<Vec<NodeId>, Failure> {
+        let mut selected = given.to_vec();
+        for Node { node_id, host, .. } in self.dir.nodes.nodes.iter().filter(|_| given.is_empty()) {
+            if self.view.leader.is_none() || self.view.member(*node_id).is_some() {
+                selected.push(*node_id);
+            } else {
+                proposal.warnings.push(format!("{host} is skipped: server {node_id} is no member"));
+            }
+        }
+        let key = self.dir.cluster_key()?;
+        let is_lost = self.installations().is_empty();
+        for &node_id in &selected {
+            let host = self.host(node_id).map_err(|why| match why.kind {
+                Kind::Again if is_lost => Failure::text(why.kind, format!("{why}\n{MOVED_ADVICE}")),
+                _ => why,
+            })?;
+            checks::identity(host, Some(&key), proposal);
+            if !host.state.has_settings {
+                let advice = format!("run `rustchat setup replace {node_id}`");
+                proposal.refusals.push(format!("{} has no server: {advice}", host.node.host));
+            }
+        }
+        proposal.check().map(|()| selected)
+    }
+
+    /// Rejects hosts that have another server.
+    pub(super) fn check_identities(&self, proposal: &mut Proposal) -> Result<(), Failure> {
+        let key = self.dir.cluster_key()?;
+        self.hosts.iter().for_each(|host| checks::identity(host, Some(&key), proposal));
+        proposal.check()
+    }
+
+    /// Warns if a restore with this directory's key would fail.
+    pub(super) fn check_backup_key(&self, proposal: &mut Proposal) {
+        let own = backup_key::public_keys(&self.dir.path);
+        let is_unreadable = |installation: &Installation| {
+            let recipients = backup_key::recipients_of(installation);
+            !recipients.is_empty() && !recipients.iter().any(|it| own.contains(it))
+        };
+        if self.installations().iter().any(is_unreadable) {
+            proposal.warnings.push(format!(
+                "this directory has no {} that decrypts the nightly backups. If nobody has that \
+                 key, run `rustchat setup set --new-backup-key`",
+                backup_key::FILE
+            ));
+        }
+    }
+
+    /// Stores the hosts and their current configuration in the cluster directory.
+    pub(super) async fn save(&mut self) -> Result<(), Failure> {
+        let key = self.dir.cluster_key()?;
+        for host in self.hosts.iter_mut().filter(|host| host.state.has_settings) {
+            host.read_installation(&key).await?;
+        }
+        self.login.save(&self.dir.path)?;
+        self.dir.save(self.installations())
+    }
+}
+
+const MOVED_ADVICE: &str =
+    "If the servers have moved to other hosts, run `rustchat setup connect HOST` with one of them.";
+
+fn is_same(one: &Node, other: &Node) -> bool {
+    one.node_id == other.node_id && one.host == other.host
+}

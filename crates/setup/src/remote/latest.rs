@@ -1,0 +1,229 @@
+//! Works out the latest configuration of a lost server. Does no I/O.
+
+use super::inherit::{Inherited, Overrides, inherit};
+use crate::configuration::{Installation, named_files};
+use crate::files::{HostFile, NODES, SETTINGS};
+use crate::given_files::GivenFiles;
+use rustchat_cli_core::config::{Node, StoreUrl};
+use rustchat_cli_core::machine::archive::PRIVATE;
+use std::collections::BTreeSet;
+
+/// What is known about the configuration of the servers.
+pub(super) struct Known {
+    /// The newest configurations, of at least one server.
+    pub current: Vec<Installation>,
+    /// Those of all servers when a command last saw them. They tell how the servers differed.
+    pub saved: Vec<Installation>,
+}
+
+impl Known {
+    /// Takes the configuration in a backup, unless the cluster directory has a newer one.
+    pub(super) fn newest(saved: Vec<Installation>, of_backup: Option<Installation>) -> Self {
+        let saved_at = saved.iter().map(|it| it.at_ms).max();
+        let current = match of_backup.filter(|it| Some(it.at_ms) > saved_at) {
+            Some(of_backup) => vec![with_unreadable_files(of_backup, &saved)],
+            None => {
+                // A host that the last command did not reach may have missed its change.
+                let is_recent = |it: &&Installation| Some(it.at_ms + SAME_RUN_MS) >= saved_at;
+                saved.iter().filter(is_recent).cloned().collect()
+            }
+        };
+        Self { current, saved }
+    }
+
+    pub(super) fn configuration(
+        &self,
+        node: &Node,
+        chosen: &Overrides,
+        given: &GivenFiles,
+    ) -> Inherited {
+        let mut current = self.current.clone();
+        current.iter_mut().for_each(|installation| add_given_files(installation, given));
+        let is_own = |it: &&Installation| it.node_id == node.node_id;
+        let mut new = match (current.iter().find(is_own), self.saved.iter().find(is_own)) {
+            (Some(own), _) => as_before(own, node, chosen),
+            (None, Some(own)) => self.with_own_differences(&current, own, node, chosen),
+            (None, None) => inherit(&current, node, chosen),
+        };
+        let unreadable = current.iter().flat_map(|it| it.unreadable.iter().cloned());
+        for path in
+            named_files(&new.settings).into_iter().chain(unreadable).collect::<BTreeSet<_>>()
+        {
+            if let Some(file) = given.named_like(&path) {
+                new.files.entry(path).or_insert(file);
+            } else if !new.files.contains_key(&path) {
+                let advice = "pass a file of that name with --file FILE";
+                new.refusals.push(format!("{} was not saved: {advice}", path.display()));
+            }
+        }
+        new
+    }
+
+    /// A server keeps what set it apart from the others, unless they have changed it since.
+    fn with_own_differences(
+        &self,
+        current: &[Installation],
+        own: &Installation,
+        node: &Node,
+        chosen: &Overrides,
+    ) -> Inherited {
+        let is_current = |it: &&Installation| current.iter().any(|now| now.node_id == it.node_id);
+        let earlier: Vec<_> = self.saved.iter().filter(is_current).cloned().collect();
+        let none = Overrides::default();
+        let usual_then = inherit(&earlier, node, &none);
+        let usual_now = inherit(current, node, &none);
+        let own_then = as_before(own, node, &none);
+        let mut overrides = chosen.clone();
+        let mut left_out = Vec::new();
+        for key in own_then.settings.keys().chain(usual_then.settings.keys()) {
+            let [own, then, now] =
+                [&own_then, &usual_then, &usual_now].map(|it| it.settings.get(key));
+            if own != then && then == now && !chosen.settings.contains_key(key) {
+                match own {
+                    Some(value) => drop(overrides.settings.insert(key.clone(), value.clone())),
+                    None => left_out.push(key),
+                }
+            }
+        }
+        if overrides.store.is_none() && earlier.iter().any(|it| it.database != own.database) {
+            overrides.store = Some(own.database.clone().unwrap_or(StoreUrl::Embedded.to_string()));
+        }
+        let mut new = inherit(current, node, &overrides);
+        new.settings.retain(|key, _| !left_out.contains(&key));
+        for (path, file) in &own_then.files {
+            let [then, now] = [&usual_then, &usual_now].map(|it| it.files.get(path));
+            let is_rewritten = path.ends_with(SETTINGS) || path.ends_with(NODES);
+            if !is_rewritten && Some(file) != then && then == now {
+                new.files.insert(path.clone(), file.clone());
+            }
+        }
+        new
+    }
+}
+
+/// One command reads the hosts within this time of each other.
+const SAME_RUN_MS: u64 = 60_000;
+
+/// A server's own configuration, adapted to its new host if it has one.
+fn as_before(own: &Installation, node: &Node, chosen: &Overrides) -> Inherited {
+    let mut overrides = chosen.clone();
+    // Its addresses need no translation on the same host, and its database is its own.
+    let is_kept = |key: &&String| {
+        !chosen.settings.contains_key(*key)
+            && (*key == "preferred_leader" || (own.host == node.host && Inherited::is_address(key)))
+    };
+    let kept = own.settings.iter().filter(|(key, _)| is_kept(key));
+    overrides.settings.extend(kept.map(|(key, value)| (key.clone(), value.clone())));
+    let database =
+        own.database.clone().filter(|url| chosen.store.as_ref().is_some_and(|it| it != url));
+    inherit(&[Installation { database, ..own.clone() }], node, &overrides)
+}
+
+/// The nightly job cannot read root's files, which `setup` may have saved.
+fn with_unreadable_files(mut of_backup: Installation, saved: &[Installation]) -> Installation {
+    let Some(own) = saved.iter().find(|it| it.node_id == of_backup.node_id) else {
+        return of_backup;
+    };
+    for (path, file) in &own.files {
+        if of_backup.unreadable.remove(path) {
+            of_backup.files.insert(path.clone(), file.clone());
+            of_backup.database = of_backup.database.or_else(|| own.database.clone());
+        }
+    }
+    of_backup
+}
+
+fn add_given_files(installation: &mut Installation, given: &GivenFiles) {
+    for (path, file) in &mut installation.files {
+        if let Some(given) = given.named_like(path) {
+            file.bytes = given.bytes;
+        }
+    }
+    for path in &installation.unreadable {
+        let Some(HostFile { bytes, .. }) = given.named_like(path) else { continue };
+        if let Ok(StoreUrl::Mongo(url)) = StoreUrl::parse(String::from_utf8_lossy(&bytes).trim()) {
+            installation.database = Some(url);
+        }
+        let file = HostFile { bytes, mode: PRIVATE, is_for_service: false };
+        installation.files.insert(path.clone(), file);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::values::{Values, dotted};
+    use rustchat_chat::ids::NodeId;
+
+    const HOUR_MS: u64 = 3_600_000;
+
+    fn values(text: &str) -> Values {
+        dotted(text.parse().unwrap())
+    }
+
+    fn server(id: u32, at_ms: u64, settings: &str) -> Installation {
+        let settings = values(&format!("node = {id}\n{settings}"));
+        let host = format!("chat{id}.example");
+        Installation { node_id: NodeId(id), host, at_ms, settings, ..Installation::default() }
+    }
+
+    fn rebuilt(known: &Known, id: u32) -> Inherited {
+        let usual = rustchat_cli_core::config::single().nodes.remove(0);
+        let node = Node { node_id: NodeId(id), host: format!("chat{id}.example"), ..usual };
+        known.configuration(&node, &Overrides::default(), &GivenFiles::default())
+    }
+
+    #[test]
+    fn the_newer_of_the_backup_and_the_directory_wins() {
+        let saved = Vec::from([1, 2].map(|id| server(id, 2 * HOUR_MS, "audit_days = 2")));
+        for (at_ms, days) in [(HOUR_MS, 2), (3 * HOUR_MS, 9)] {
+            let known = Known::newest(saved.clone(), Some(server(1, at_ms, "audit_days = 9")));
+            for id in [1, 2, 3] {
+                assert_eq!(
+                    rebuilt(&known, id).settings,
+                    server(id, 0, &format!("audit_days = {days}")).settings
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_server_keeps_its_differences_unless_the_others_have_changed_them() {
+        let saved = vec![
+            server(1, 0, "preferred_leader = true\ncopies = 2\npush = true\nhooks = '10.1.0.1:1'"),
+            server(2, 0, "capacity = 4\ncopies = 3\nhooks = '10.1.0.2:1'"),
+        ];
+        let now =
+            "preferred_leader = true\ncopies = 1\npush = true\nhooks = '10.1.0.1:1'\nirc = 'off'";
+        let known = Known::newest(saved, Some(server(1, HOUR_MS, now)));
+        assert_eq!(rebuilt(&known, 1).settings, server(1, 0, now).settings);
+        let second = rebuilt(&known, 2);
+        let expected = "capacity = 4\ncopies = 1\nhooks = '10.1.0.2:1'\nirc = 'off'";
+        assert_eq!((second.settings, second.refusals), (server(2, 0, expected).settings, vec![]));
+    }
+
+    #[test]
+    fn each_server_gets_its_own_database_back() {
+        let with = |id| Installation {
+            database: Some(format!("mongodb://db/n{id}")),
+            ..server(id, 0, "")
+        };
+        let known = Known { current: vec![with(1)], saved: vec![with(1), with(2)] };
+        assert!(rebuilt(&known, 1).refusals.is_empty());
+        let second = rebuilt(&known, 2);
+        assert!(second.refusals.is_empty());
+        assert_eq!(second.files.into_values().next().unwrap().bytes, b"mongodb://db/n2");
+        assert!(rebuilt(&known, 3).refusals[0].contains("--store-file"));
+    }
+
+    #[test]
+    fn a_file_that_nobody_has_saved_must_be_given() {
+        let mut of_backup = server(1, HOUR_MS, "tls_cert = 'fullchain.pem'");
+        of_backup.unreadable.insert("/etc/credstore/store".into());
+        let refusals = rebuilt(&Known::newest(Vec::new(), Some(of_backup.clone())), 1).refusals;
+        assert!(refusals[0].contains("credstore/store") && refusals[1].contains("fullchain.pem"));
+        let mut saved = server(1, 0, "");
+        saved.files.insert("/etc/credstore/store".into(), HostFile::private(b"url".into()));
+        assert_eq!(rebuilt(&Known::newest(vec![saved], Some(of_backup)), 1).refusals.len(), 1);
+    }
+}

@@ -1,0 +1,395 @@
+//! `rustchat setup recover`: continues a cluster that has lost its majority from the servers that
+//! are left, and brings the others back.
+
+use super::checks;
+use super::cluster::Cluster;
+use super::host::Host;
+use super::latest::Known;
+use super::newcomer::{self, Newcomer};
+use super::proposal::{Proposal, interrupted};
+use super::rebuild::{self, Consequences};
+use super::waiting::{self, START_TIME};
+use crate::args::RecoverArgs;
+use crate::directory::ClusterDirectory;
+use crate::protocol::{Chunk, ClusterView, Repair, Request, VERSION};
+use rustchat_backup::recovery::choice::{choose, chosen, warnings};
+use rustchat_backup::recovery::history;
+use rustchat_backup::recovery::plan::{MergedPlans, Plan, SCHEMA};
+use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::backup_file::{self, Identities};
+use rustchat_cli_core::console::output::{print_text, warn};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+
+/// The servers with usable data, as far as that is known without stopping them.
+#[derive(Default)]
+struct Survivors {
+    node_ids: BTreeSet<NodeId>,
+    voters: BTreeSet<NodeId>,
+}
+
+impl Survivors {
+    fn are_majority(&self) -> bool {
+        2 * self.voters.intersection(&self.node_ids).count() > self.voters.len()
+    }
+}
+
+pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
+    let dir = ClusterDirectory::find(args.dir.as_deref())?;
+    let identities = Identities::read(&rebuild::identities(&dir.path, &args.rebuild))?;
+    args.merge.iter().try_for_each(|file| backup_file::verify(file, &identities).map(drop))?;
+    let mut cluster = Cluster::connect(dir, &args.rebuild.remote, &args.rebuild.host).await?;
+    let mut proposal = Proposal::default();
+    cluster.check_identities(&mut proposal)?;
+    let is_merging = |host: &Host| matches!(host.state.repair, Some(Repair::Merge { .. }));
+    let needs_recovery = cluster.view.leader.is_none() || cluster.hosts.iter().any(is_merging);
+    let survivors = match needs_recovery {
+        true => Some(check_survivors(&mut cluster, args, &mut proposal).await?),
+        false => None,
+    };
+    let has_data = |node_id: &NodeId| match &survivors {
+        Some(survivors) => survivors.node_ids.contains(node_id),
+        None => votes(&cluster.view, *node_id),
+    };
+    let lost: Vec<_> = cluster
+        .hosts
+        .iter()
+        .map(|host| host.node.node_id)
+        .filter(|id| !has_data(id) && (needs_recovery || cluster.view.member(*id).is_some()))
+        .collect();
+    let sources = cluster.installations();
+    let current: Vec<_> = sources.iter().filter(|it| has_data(&it.node_id)).cloned().collect();
+    if current.is_empty() {
+        let text = "the cluster has a leader, but none of its voters can be reached over SSH";
+        return Err(Failure::text(Kind::Again, text));
+    }
+    let with_backups = current.iter().any(|it| it.has_backup_timer);
+    let known = Known { current, saved: cluster.dir.saved.servers.clone() };
+    let new = rebuild::newcomers(&mut cluster, &lost, &known, &args.rebuild, &mut proposal).await?;
+    if !needs_recovery && new.is_empty() && cluster.absent.is_empty() && is_complete(&cluster) {
+        return print_text(&format!("{}\nNothing to do: all servers vote.", cluster.view.table));
+    }
+    for Newcomer { node, .. } in &new {
+        if cluster.view.server(node.node_id).is_some()
+            && !cluster.host(node.node_id)?.state.is_running
+        {
+            let advice = "first run `systemctl disable --now rustchat` on its old host";
+            proposal.refusals.push(format!("server {} runs: {advice}", node.node_id));
+        }
+    }
+    rebuild::warn_of_absent(&cluster, &mut proposal);
+    newcomer::check_network(&mut cluster, &new, |_| true, &mut proposal).await?;
+    proposal.steps.extend(new.iter().map(Newcomer::step));
+    proposal.steps.push("Let the other servers join, and wait until they vote.".to_owned());
+    proposal.steps.push(rebuild::FINAL_STEP.to_owned());
+    if !proposal.confirm(&args.rebuild.remote).await? {
+        return Ok(End::Done);
+    }
+    cluster.save().await?;
+    if let Some(survivors) = &survivors {
+        restore_quorum(&mut cluster, survivors, args).await?;
+    }
+    let all = bring_back(&mut cluster, new, with_backups).await.map_err(interrupted)?;
+    rebuild::finish(&mut cluster, &all).await.map_err(interrupted)
+}
+
+fn votes(view: &ClusterView, node_id: NodeId) -> bool {
+    view.server(node_id).is_some_and(|server| server.is_voter && server.has_leader)
+}
+
+/// An earlier run may have been interrupted in its last step.
+fn is_complete(cluster: &Cluster) -> bool {
+    cluster.hosts.iter().all(|host| cluster.view.has_usable_gateways(host.node.node_id))
+}
+
+fn listed<'a>(node_ids: impl IntoIterator<Item = &'a NodeId>) -> String {
+    let all: Vec<_> = node_ids.into_iter().map(ToString::to_string).collect();
+    format!("{} {}", if all.len() == 1 { "server" } else { "servers" }, all.join(", "))
+}
+
+/// Finds the survivors, and tells the administrator what may be lost.
+async fn check_survivors(
+    cluster: &mut Cluster,
+    args: &RecoverArgs,
+    proposal: &mut Proposal,
+) -> Result<Survivors, Failure> {
+    let mut survivors = Survivors::default();
+    let mut newest = None;
+    for host in cluster.hosts.iter_mut().filter(|host| host.installation.is_some()) {
+        let node_id = host.node.node_id;
+        let (generation, voters) =
+            match cluster.view.server(node_id).filter(|_| host.state.is_running) {
+                Some(server) => (cluster.view.generation, server.voters.clone()),
+                None if host.state.is_running => (0, Vec::new()),
+                None => match host.ask::<Plan>(Request::Plan).await {
+                    Ok(plan) => (
+                        plan.generation,
+                        plan.voters.iter().flatten().map(|id| id.node_id()).collect(),
+                    ),
+                    Err(why) => {
+                        proposal.warnings.push(format!("no usable data on {why}"));
+                        continue;
+                    }
+                },
+            };
+        if voters.is_empty() {
+            continue;
+        }
+        survivors.node_ids.insert(node_id);
+        if Some(generation) > newest {
+            newest = Some(generation);
+            survivors.voters = voters.into_iter().collect();
+        }
+    }
+    if survivors.node_ids.is_empty() {
+        let reasons = cluster.absent.iter().map(|(_, why)| why.to_string());
+        proposal.refusals.extend(reasons.chain(proposal.warnings.drain(..)));
+        let advice = "restore a backup with `rustchat setup restore FILE`";
+        proposal.refusals.push(format!("no server that can be reached has data: {advice}"));
+    }
+    proposal.check()?;
+    describe(cluster, &survivors, args, proposal).await?;
+    Ok(survivors)
+}
+
+async fn describe(
+    cluster: &Cluster,
+    survivors: &Survivors,
+    args: &RecoverArgs,
+    proposal: &mut Proposal,
+) -> Result<(), Failure> {
+    let left = listed(&survivors.node_ids);
+    if survivors.are_majority() {
+        let answering = survivors.voters.iter().filter(|id| cluster.view.server(**id).is_some());
+        if cluster.view.leader.is_none() && 2 * answering.count() > survivors.voters.len() {
+            proposal.refusals.push(format!(
+                "a majority runs and has its data, so no recovery is needed: check the network \
+                 between the servers, and see docs/admin/outage.md\n{}",
+                cluster.view.table
+            ));
+        }
+        proposal.steps.push(format!("Start {left}. A majority has its data, so nothing is lost."));
+        return Ok(());
+    }
+    let from_here = rebuild::view_from_here(cluster).await?;
+    if from_here.leader.is_some() && from_here.generation >= cluster.view.generation {
+        proposal.refusals.push(format!(
+            "the other servers still have a leader, and a recovery would split the cluster: repair \
+             the network or stop them\n{}",
+            from_here.table
+        ));
+    }
+    proposal.warnings.push(format!(
+        "you lose every message and change that only {} had. That can include messages shown as \
+         sent, and revoked access. If one of those disks can still be read, bring it back instead",
+        listed(survivors.voters.difference(&survivors.node_ids))
+    ));
+    for host in cluster.hosts.iter().filter(|host| survivors.node_ids.contains(&host.node.node_id))
+    {
+        if host.state.installed_version.as_deref() != Some(VERSION) {
+            checks::program(host, proposal);
+            proposal.warnings.push(format!("this also upgrades the cluster to {VERSION}"));
+        }
+    }
+    proposal
+        .steps
+        .push(format!("Stop {left}, keep a copy of the newest data, and continue from it."));
+    let merge = |file: &std::path::PathBuf| format!("Add missing history from {}.", file.display());
+    proposal.steps.extend(args.merge.iter().map(merge));
+    Ok(())
+}
+
+/// Ends with a leader.
+async fn restore_quorum(
+    cluster: &mut Cluster,
+    survivors: &Survivors,
+    args: &RecoverArgs,
+) -> Result<(), Failure> {
+    let plans = match stop_and_compare(cluster, survivors, args).await {
+        Ok(plans) => plans,
+        Err(why) => return Err(Failure::text(why.kind, format!("{why}\nNo data was changed."))),
+    };
+    let choice = choose(&plans)?;
+    let best = chosen(&plans, &choice)?;
+    let best_id = best.node_id()?;
+    let recover = async {
+        if !choice.majority {
+            warnings(&plans, best, &choice)
+                .iter()
+                .for_each(|text| warn(&format!("warning: {text}")));
+            let donors = history::donors(&plans, best).into_iter().map(Plan::node_id);
+            let repair = Repair::Merge { donors: donors.collect::<Result<_, _>>()? };
+            let host = cluster.host(best_id)?;
+            host.report("recovering")?;
+            if host.state.installed_version.as_deref() != Some(VERSION) {
+                host.execute(Request::InstallProgram).await?;
+            }
+            host.execute(Request::RecordRepair(Some(repair.clone()))).await?;
+            host.state.repair = Some(repair);
+            let merged = MergedPlans { plans: plans.clone(), schema: SCHEMA };
+            let request = Request::Recover { plans: merged, cluster: best.cluster.clone() };
+            host.ask::<Consequences>(request).await?.print();
+        }
+        merge(cluster, best_id, args).await?;
+        newcomer::spread_nodes(cluster).await?;
+        // After a recovery, the other survivors are of an earlier generation, and must rejoin.
+        let is_peer = |plan: &&Plan| choice.majority && plan.generation == best.generation;
+        let peers = plans.iter().filter(is_peer).filter(|plan| plan.id != best.id);
+        let peers = peers.map(Plan::node_id).collect::<Result<Vec<_>, _>>()?;
+        for &peer in &peers {
+            cluster.host(peer)?.start(false).await?;
+        }
+        rebuild::start_first(cluster.host(best_id)?, false).await?;
+        let answer = |view: &ClusterView| peers.iter().all(|peer| view.server(*peer).is_some());
+        let hosts = cluster.front(|host| host.state.is_running);
+        waiting::until(hosts, "all are started", START_TIME, &answer).await.map(drop)
+    };
+    recover.await.map_err(interrupted)
+}
+
+/// Returns the plans of the survivors. If they show a loss that the administrator has not
+/// confirmed, it starts the servers again and fails.
+async fn stop_and_compare(
+    cluster: &mut Cluster,
+    survivors: &Survivors,
+    args: &RecoverArgs,
+) -> Result<Vec<Plan>, Failure> {
+    let mut plans = Vec::new();
+    let mut were_running = Vec::new();
+    let mut problem = None;
+    for host in cluster.hosts.iter_mut().filter(|host| host.installation.is_some()) {
+        let node_id = host.node.node_id;
+        let was_running = host.state.is_running;
+        host.stop().await?;
+        match host.ask::<Plan>(Request::Plan).await {
+            Ok(plan) if plan.voters.iter().all(Vec::is_empty) => {}
+            Ok(plan) => {
+                plans.push(plan);
+                were_running.extend(was_running.then_some(node_id));
+            }
+            Err(why) if survivors.node_ids.contains(&node_id) => {
+                problem = Some(format!("{why}\nRun the command again to recover without it."));
+            }
+            Err(_) => {}
+        }
+    }
+    let problem = match problem {
+        None => {
+            unconfirmed_loss(&plans, survivors, args).unwrap_or_else(|why| Some(why.to_string()))
+        }
+        problem => problem,
+    };
+    let Some(problem) = problem else { return Ok(plans) };
+    for node_id in were_running {
+        cluster.host(node_id)?.start(false).await?;
+    }
+    Err(Failure::text(Kind::Refused, problem))
+}
+
+fn unconfirmed_loss(
+    plans: &[Plan],
+    survivors: &Survivors,
+    args: &RecoverArgs,
+) -> Result<Option<String>, Failure> {
+    let choice = choose(plans)?;
+    let best = chosen(plans, &choice)?;
+    if choice.majority {
+        return Ok(None);
+    }
+    if survivors.are_majority() {
+        return Ok(Some(
+            "the stopped servers turn out not to be a majority: run the command again".into(),
+        ));
+    }
+    let lost = history::lost(plans, best);
+    let is_accepted = lost.is_empty() || args.rebuild.partial_ok || !args.merge.is_empty();
+    Ok(best.history.as_ref().filter(|_| !is_accepted).map(|history| {
+        format!(
+            "{} were only on the lost servers. Name the newest backup with --merge FILE, or give \
+             them up with --partial-ok",
+            history.describe(lost)
+        )
+    }))
+}
+
+#[derive(Deserialize)]
+struct Merged {
+    missing: u64,
+    missing_files: u64,
+}
+
+/// Copies the shards of the other survivors and of the given backups to the recovered server. This
+/// is possible only until another server joins.
+async fn merge(cluster: &mut Cluster, best: NodeId, args: &RecoverArgs) -> Result<(), Failure> {
+    let Some(Repair::Merge { donors }) = cluster.host(best)?.state.repair.take() else {
+        return Ok(());
+    };
+    for &donor in &donors {
+        cluster.host(donor)?.report("sending its part of the history")?;
+        cluster.host(donor)?.execute(Request::BeginSending).await?;
+        cluster.host(best)?.execute(Request::BeginReceiving).await?;
+        loop {
+            let chunk: Chunk = cluster.host(donor)?.ask(Request::Send).await?;
+            if chunk.0.is_empty() {
+                break;
+            }
+            cluster.host(best)?.execute(Request::Receive(chunk)).await?;
+        }
+    }
+    let identities = rebuild::identities(&cluster.dir.path, &args.rebuild);
+    let host = cluster.host(best)?;
+    for file in &args.merge {
+        rebuild::send_backup(host, file, &identities).await?;
+    }
+    if !donors.is_empty() || !args.merge.is_empty() {
+        host.report("merging the history")?;
+        let Merged { missing, missing_files } =
+            host.ask(Request::Consume(vec!["merge".into()])).await?;
+        let text = format!("{missing} messages and {missing_files} files are still missing");
+        if missing + missing_files > 0 && !args.rebuild.partial_ok {
+            let advice = "name a newer backup with --merge FILE, or give them up with --partial-ok";
+            return Err(Failure::text(Kind::Refused, format!("{text}: {advice}")));
+        } else if missing + missing_files > 0 {
+            warn(&format!("warning: {text}"));
+        }
+    }
+    host.execute(Request::RecordRepair(None)).await
+}
+
+/// Lets every member join that does not vote. Returns the IDs of all servers that run.
+async fn bring_back(
+    cluster: &mut Cluster,
+    mut planned: Vec<Newcomer>,
+    with_backups: bool,
+) -> Result<Vec<NodeId>, Failure> {
+    let (member, view) = find_voter(cluster).await?;
+    let mut all = Vec::new();
+    let mut newcomers = Vec::new();
+    for Host { node, .. } in &cluster.hosts {
+        if view.member(node.node_id).is_none() {
+            warn(&format!("{} is skipped: server {} is no member", node.host, node.node_id));
+            continue;
+        }
+        all.push(node.node_id);
+        if votes(&view, node.node_id) {
+            continue;
+        }
+        match planned.iter().position(|it| it.node.node_id == node.node_id) {
+            Some(index) => newcomers.push(planned.swap_remove(index)),
+            None => newcomers.push(Newcomer { node: node.clone(), inherited: None }),
+        }
+    }
+    newcomer::admit(cluster, &newcomers, member, with_backups).await?;
+    Ok(all)
+}
+
+async fn find_voter(cluster: &mut Cluster) -> Result<(NodeId, ClusterView), Failure> {
+    for host in cluster.hosts.iter_mut().filter(|host| host.state.is_running) {
+        let view = host.survey().await?;
+        if view.leader.is_some() && votes(&view, host.node.node_id) {
+            return Ok((host.node.node_id, view));
+        }
+    }
+    Err(Failure::text(Kind::Again, "the cluster has lost its leader again"))
+}

@@ -1,0 +1,202 @@
+# shellcheck shell=bash
+# The parts `changes` and `disasters` of tests/packages/first-day, which sources this file. They run
+# the commands of the manual for settings, copies of backups, a lost laptop, recovery and restore.
+# shellcheck disable=SC2016,SC2154 # the machines' shells expand their commands; first-day has the variables
+
+# from_manual PAGE HEADING LANGUAGE [N]: the Nth block in that language below the heading.
+from_manual() {
+    awk -v heading="$2" -v fence="\`\`\`$3" -v wanted="${4:-1}" '
+        /^#+ / && !inside { below = substr($0, index($0, " ") + 1) == heading }
+        inside && $1 == "```" { exit }
+        inside { sub(/^   /, ""); print }
+        below && $1 == fence && ++seen == wanted { inside = 1 }' "docs/admin/$1.md" | grep .
+}
+
+# confirmed COMMANDS: runs them in the cluster's directory, and answers the question.
+confirmed() { on_terminal yes "cd rustchat-west; $1"; }
+
+invocations() { on_servers systemctl show rustchat --property InvocationID; }
+settings_files() { on_servers 'cat /etc/rustchat/rustchat.toml; ls -A /etc/rustchat /etc/rustchat/keys'; }
+
+# all_have KEY VALUE
+all_have() { same "$(on_servers "rustchat config show | awk '\$1 == \"$1\" { print \$2 }'" | uniq)" "$2"; }
+
+start_with_team() {
+    start_empty
+    team_can_work
+}
+
+settings_change() {
+    local before since=$EPOCHREALTIME restarts
+    step "a setting changes on one server at a time, and edits by hand stay"
+    hosts on chat2 'echo "capacity = 2 # a large disk" >>/etc/rustchat/rustchat.toml'
+    confirmed "$(from_manual ssh 'Change a setting' sh)"
+    grep -q 'audit_days: (default) -> 90' "$output"
+    grep -q 'capacity: not set on chat1.example, chat3.example; 2 on chat2.example' "$output"
+    restarts=$(on_servers journalctl _PID=1 UNIT=rustchat.service --since "@${since/,/.}" --output short-unix)
+    same "$(sort <<<"$restarts" | grep -oE 'Stopping|Started' | xargs)" "Stopping Started Stopping Started Stopping Started"
+    all_have audit_days 90
+    hosts on chat2 "grep -qx 'capacity = 2 # a large disk' /etc/rustchat/rustchat.toml"
+    on_servers ': </dev/tcp/127.0.0.1/6697'
+
+    step "a repeat, a reloadable setting and an invalid one restart nothing"
+    before=$(invocations)
+    quietly in_west rustchat setup set audit_days=90
+    quietly in_west rustchat setup set log.level=warn --yes
+    all_have log.level warn
+    refused 'same address' in_west rustchat setup set "'irc=[::]:443'" --yes
+    refused 'rustchat setup set .* --push off' in_west "${setup/--push/--push off} --yes"
+    same "$(invocations)" "$before"
+}
+
+failures_roll_back() {
+    local before leader
+    step "all servers are rolled back if the last one fails"
+    before=$(settings_files)
+    leader=$(in_west rustchat status --json | jq -r '.nodes[] | select(.role == "leader").id')
+    hosts on "chat$leader" /usr/sbin/sshd -p 7443 -o PidFile=/run/other.pid
+    refused 'port 7443 is in use' in_west rustchat setup set hooks=0.0.0.0:7443 --yes
+    refused 'was rolled back' in_west rustchat setup set hooks=0.0.0.0:7443 --yes --skip-checks --within 20s
+    same "$(grep -c ': rolling back' "$output")" 3
+    same "$(settings_files)" "$before"
+    hosts on "chat$leader" 'kill $(</run/other.pid)'
+    all_are_healthy_voters
+
+    step "an interrupted change continues"
+    killed_once 'env -C rustchat-west rustchat setup set --web own --yes' \
+        hosts on chat1 'test -e /etc/rustchat/setup-change.json'
+    quietly in_west rustchat setup set --web own --yes
+    in_west cat keys/web-authority.crt >"$HOSTS/own.crt"
+    for server in "${servers[@]}"; do quietly hosts curl "$server" --cacert "$HOSTS/own.crt" https://chat.example/; done
+    quietly in_west rustchat setup set --web acme --yes
+    pages_are_verified
+}
+
+laptop_is_lost() {
+    step "a new laptop gets a directory and a backup key"
+    hosts admin 'mv rustchat-west lost'
+    on_terminal yes "$(from_manual lost-laptop 'If you have no copy' sh)"
+    grep -q 'has no backup.key that decrypts' "$output"
+    backup_is_encrypted chat3
+    refused . hosts admin rustchat backup verify nightly --identity lost/backup.key
+    quietly in_west rustchat setup upgrade --yes
+    hosts admin 'rm -r lost'
+}
+
+part_changes() {
+    start_with_team
+    settings_change
+    failures_roll_back
+    laptop_is_lost
+}
+
+install_rclone() {
+    local machine
+    for machine; do hosts on "$machine" 'install /dev/stdin /usr/bin/rclone' <target/tools/bin/rclone; done
+}
+
+start_bucket() {
+    hosts on desk 'mkdir -p /srv/s3/west-backups
+        systemd-run --quiet --unit s3 rclone serve s3 --addr :9000 --auth-key KEY_ID,SECRET_KEY /srv/s3'
+    soon hosts on desk ': </dev/tcp/127.0.0.1/9000' 2>/dev/null
+}
+
+backups_leave_the_hosts() {
+    local copy
+    step "nightly backups are copied to S3"
+    tests/support/provide rclone
+    install_rclone desk "${servers[@]}"
+    start_bucket
+    from_manual backup 'Copy to S3 with rclone' ini | sed 's|https://s3.example.com|http://desk.example:9000|' |
+        in_west 'cat >rclone.conf'
+    copy=$(from_manual backup 'Copy to S3 with rclone' sh)
+    refused 'was rolled back' in_west "${copy/rclone --config/rclonne --config} --yes"
+    quietly in_west rustchat status
+    all_are_healthy_voters
+    confirmed "$copy"
+    same "$(hosts on desk 'ls /srv/s3/west-backups | wc -l')" 3
+
+    step "status reports a failed copy"
+    hosts on chat2 'mv /usr/bin/rclone /root'
+    refused failed hosts on chat2 systemctl start rustchat-backup
+    soon refused backup_copy_failed in_west rustchat status
+    hosts on chat2 'mv /root/rclone /usr/bin; systemctl start rustchat-backup'
+    all_are_healthy_voters
+}
+
+is_as_before() {
+    all_are_healthy_voters
+    pages_are_verified
+    all_have audit_days "$1"
+    same "$(on_servers "grep -h '^capacity' /etc/rustchat/rustchat.toml || true")" 'capacity = 2'
+    same "$(texts_in_ops hello)" hello-all
+    backup_is_encrypted "${servers[0]}"
+    same "$(on_servers 'grep -rl AGE-SECRET-KEY /etc /root /tmp /var/tmp /var/lib/rustchat || true')" ''
+}
+
+majority_is_lost() {
+    local recover
+    step "two hosts are lost"
+    quietly in_west rustchat setup set capacity=2 --node 2 --yes
+    hosts admin 'cp -a rustchat-west old-copy'
+    on_servers 'echo "audit_days = 70" >>/etc/rustchat/rustchat.toml'
+    refused 'still has its data' in_west rustchat setup restore ../nightly --yes
+    hosts off chat1
+    hosts empty chat2
+    servers=(chat2 chat3 chat4)
+    hosts share "${servers[@]}"
+    install_rclone chat2 chat4
+    recover=$(from_manual recovery 'Recover over SSH' sh)
+    [[ $recover = 'rustchat setup recover '* ]]
+    soon refused 'add --yes' in_west "$recover"
+    grep -q 'you lose every message and change that only servers 1, 2 had' "$output"
+    killed_once "env -C rustchat-west $recover --yes" hosts on chat3 'ls -d /var/lib/rustchat/west/*before-recovery* &>/dev/null'
+    confirmed "$recover"
+    is_as_before 70
+}
+
+hosts_are_lost() {
+    local restore
+    step "all hosts are lost, and only an old copy of the directory is left"
+    on_servers 'sed -i "s/^audit_days.*/audit_days = 60/" /etc/rustchat/rustchat.toml'
+    hook_works saved
+    hosts on chat3 systemctl start rustchat-backup
+    hosts empty "${servers[@]}"
+    install_rclone "${servers[@]}"
+    hosts admin 'rm -r rustchat-west; mv old-copy rustchat-west'
+    quietly in_west "$(from_manual backup 'Copy to S3 with rclone' sh 2)"$'\nmv "$newest" west.backup.age'
+    restore=$(from_manual recovery 'Restore over SSH' sh)
+    [[ $restore = 'rustchat setup restore '* ]]
+    refused 'add --yes' in_west "$restore"
+    grep -q 'you lose every message, user and device from after' "$output"
+    nothing_is_installed
+    killed_once "env -C rustchat-west $restore --yes" hosts on chat4 test -e /etc/rustchat/setup-repair.json
+    confirmed "$restore"
+    is_as_before 60
+    same "$(texts_in_ops saved | wc -l)" 3
+    hook_works restored
+}
+
+old_servers_come_back() {
+    local port
+    step "a recovery without two hosts, which come back"
+    for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
+    hosts on chat2 systemctl stop rustchat
+    hosts on chat3 systemctl stop rustchat
+    soon refused 'still to do: server 3 is down' in_west rustchat setup recover --yes
+    quietly in_west rustchat rooms add meanwhile
+    for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
+    hosts on chat2 systemctl start rustchat
+    quietly in_west rustchat setup replace 2 --yes
+    quietly in_west rustchat setup recover --yes
+    all_are_healthy_voters
+    quietly hosts on chat3 rustchat rooms members meanwhile
+}
+
+part_disasters() {
+    start_with_team
+    backups_leave_the_hosts
+    majority_is_lost
+    hosts_are_lost
+    old_servers_come_back
+}
