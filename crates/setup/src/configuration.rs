@@ -109,6 +109,11 @@ impl Installation {
         Ok(Self { settings, ..installation })
     }
 
+    pub(crate) fn has_store_url(&self, file: &HostFile) -> bool {
+        let text = encoding_rs::UTF_8.decode(&file.bytes).0;
+        self.database.as_ref().is_some_and(|url| text.trim().starts_with(url))
+    }
+
     /// The lines of the changed units and of their environment files, without comments.
     pub(crate) fn unit_lines(&self) -> impl Iterator<Item = (&Path, &str)> {
         let texts = self

@@ -134,15 +134,10 @@ impl ClusterDirectory {
         }
     }
 
-    /// Writes the list of servers, the choices, and these configurations. Those of other listed
-    /// servers stay.
-    pub(crate) fn save(&mut self, installations: Vec<Installation>) -> Result<(), Failure> {
-        let is_kept = |old: &Installation| {
-            self.nodes.nodes.iter().any(|node| node.node_id == old.node_id)
-                && installations.iter().all(|new| new.node_id != old.node_id)
-        };
-        self.saved.servers.retain(is_kept);
-        self.saved.servers.extend(installations);
+    /// Writes the list of servers, the choices, and the configurations of the listed servers.
+    pub(crate) fn save(&mut self, mut installations: Vec<Installation>) -> Result<(), Failure> {
+        installations.retain(|it| self.nodes.nodes.iter().any(|node| node.node_id == it.node_id));
+        self.saved.servers = installations;
         self.saved.servers.sort_by_key(|installation| installation.node_id);
         let json = serde_json::to_vec(&self.saved).map_err(|why| Failure::new(Kind::Bug, why))?;
         self.write(SERVERS, &json, PRIVATE)?;

@@ -2,6 +2,7 @@
 //! comes from the servers.
 
 use super::host::Host;
+use super::latest::Known;
 use super::program::Program;
 use super::proposal::Proposal;
 use super::{backup_key, checks};
@@ -226,7 +227,8 @@ impl Cluster {
             host.read_installation(&key).await?;
         }
         self.login.save(&self.dir.path)?;
-        self.dir.save(self.installations())
+        let known = Known { current: self.installations(), saved: self.dir.saved.servers.clone() };
+        self.dir.save(known.all())
     }
 }
 

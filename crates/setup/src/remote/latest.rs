@@ -2,11 +2,11 @@
 
 use super::inherit::{Inherited, Overrides, inherit};
 use crate::configuration::{Installation, named_files};
-use crate::files::{HostFile, NODES, SETTINGS};
+use crate::files::HostFile;
 use crate::given_files::GivenFiles;
 use rustchat_cli_core::config::{Node, StoreUrl};
 use rustchat_cli_core::machine::archive::PRIVATE;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What is known about the configuration of the servers.
 pub(super) struct Known {
@@ -22,11 +22,7 @@ impl Known {
         let saved_at = saved.iter().map(|it| it.at_ms).max();
         let current = match of_backup.filter(|it| Some(it.at_ms) > saved_at) {
             Some(of_backup) => vec![with_unreadable_files(of_backup, &saved)],
-            None => {
-                // A host that the last command did not reach may have missed its change.
-                let is_recent = |it: &&Installation| Some(it.at_ms + SAME_RUN_MS) >= saved_at;
-                saved.iter().filter(is_recent).cloned().collect()
-            }
+            None => saved.clone(),
         };
         Self { current, saved }
     }
@@ -37,15 +33,16 @@ impl Known {
         chosen: &Overrides,
         given: &GivenFiles,
     ) -> Inherited {
-        let mut current = self.current.clone();
-        current.iter_mut().for_each(|installation| add_given_files(installation, given));
-        let is_own = |it: &&Installation| it.node_id == node.node_id;
-        let mut new = match (current.iter().find(is_own), self.saved.iter().find(is_own)) {
-            (Some(own), _) => as_before(own, node, chosen),
-            (None, Some(own)) => self.with_own_differences(&current, own, node, chosen),
-            (None, None) => inherit(&current, node, chosen),
+        let mut all = self.all();
+        all.iter_mut().for_each(|installation| add_given_files(installation, given));
+        let mut new = match all.iter().position(|it| it.node_id == node.node_id) {
+            Some(own) => {
+                all = vec![all.swap_remove(own)];
+                as_before(&all[0], node, chosen)
+            }
+            None => inherit(&all, node, chosen),
         };
-        let unreadable = current.iter().flat_map(|it| it.unreadable.iter().cloned());
+        let unreadable = all.iter().flat_map(|it| it.unreadable.iter().cloned());
         for path in
             named_files(&new.settings).into_iter().chain(unreadable).collect::<BTreeSet<_>>()
         {
@@ -59,50 +56,49 @@ impl Known {
         new
     }
 
-    /// A server keeps what set it apart from the others, unless they have changed it since.
-    fn with_own_differences(
-        &self,
-        current: &[Installation],
-        own: &Installation,
-        node: &Node,
-        chosen: &Overrides,
-    ) -> Inherited {
-        let is_current = |it: &&Installation| current.iter().any(|now| now.node_id == it.node_id);
-        let earlier: Vec<_> = self.saved.iter().filter(is_current).cloned().collect();
-        let none = Overrides::default();
-        let usual_then = inherit(&earlier, node, &none);
-        let usual_now = inherit(current, node, &none);
-        let own_then = as_before(own, node, &none);
-        let mut overrides = chosen.clone();
-        let mut left_out = Vec::new();
-        for key in own_then.settings.keys().chain(usual_then.settings.keys()) {
-            let [own, then, now] =
-                [&own_then, &usual_then, &usual_now].map(|it| it.settings.get(key));
-            if own != then && then == now && !chosen.settings.contains_key(key) {
-                match own {
-                    Some(value) => drop(overrides.settings.insert(key.clone(), value.clone())),
-                    None => left_out.push(key),
-                }
-            }
-        }
-        if overrides.store.is_none() && earlier.iter().any(|it| it.database != own.database) {
-            overrides.store = Some(own.database.clone().unwrap_or(StoreUrl::Embedded.to_string()));
-        }
-        let mut new = inherit(current, node, &overrides);
-        new.settings.retain(|key, _| !left_out.contains(&key));
-        for (path, file) in &own_then.files {
-            let [then, now] = [&usual_then, &usual_now].map(|it| it.files.get(path));
-            let is_rewritten = path.ends_with(SETTINGS) || path.ends_with(NODES);
-            if !is_rewritten && Some(file) != then && then == now {
-                new.files.insert(path.clone(), file.clone());
-            }
-        }
-        new
+    /// The current configurations, and the saved ones of the other servers brought up to date.
+    pub(super) fn all(&self) -> Vec<Installation> {
+        let is_current =
+            |it: &Installation| self.current.iter().any(|now| now.node_id == it.node_id);
+        let (earlier, others): (Vec<_>, Vec<_>) = self.saved.iter().cloned().partition(is_current);
+        let others = others.into_iter().map(|own| updated(own, &earlier, &self.current));
+        self.current.iter().cloned().chain(others).collect()
     }
 }
 
-/// One command reads the hosts within this time of each other.
-const SAME_RUN_MS: u64 = 60_000;
+/// Gives a server the changes that the others have had. It keeps whatever else set it apart.
+fn updated(
+    mut own: Installation,
+    earlier: &[Installation],
+    current: &[Installation],
+) -> Installation {
+    let Some(model) = current.first() else { return own };
+    let usual = rustchat_cli_core::config::single().nodes.remove(0);
+    let node = Node { node_id: own.node_id, host: own.host.clone(), ..usual };
+    let [then, now] =
+        [earlier, current].map(|others| inherit(others, &node, &Overrides::default()));
+    copy_changes(&mut own.settings, &then.settings, &now.settings);
+    let is_shared = earlier.iter().all(|it| it.database == own.database);
+    let credentials =
+        own.files.clone().into_iter().filter(|(_, file)| !is_shared && own.has_store_url(file));
+    let credentials: Vec<_> = credentials.collect();
+    copy_changes(&mut own.files, &then.files, &now.files);
+    own.files.extend(credentials);
+    if is_shared {
+        own.database.clone_from(&model.database);
+    }
+    Installation { nodes: model.nodes.clone(), unreadable: model.unreadable.clone(), ..own }
+}
+
+fn copy_changes<K: Ord + Clone, V: PartialEq + Clone>(
+    to: &mut BTreeMap<K, V>,
+    then: &BTreeMap<K, V>,
+    now: &BTreeMap<K, V>,
+) {
+    to.retain(|key, _| now.contains_key(key) || !then.contains_key(key));
+    let changed = now.iter().filter(|(key, value)| then.get(key) != Some(value));
+    to.extend(changed.map(|(key, value)| (key.clone(), value.clone())));
+}
 
 /// A server's own configuration, adapted to its new host if it has one.
 fn as_before(own: &Installation, node: &Node, chosen: &Overrides) -> Inherited {
@@ -203,12 +199,23 @@ mod tests {
     }
 
     #[test]
+    fn a_change_that_a_server_has_missed_does_not_become_its_own_difference() {
+        let saved = vec![server(1, 0, ""), server(2, 0, "capacity = 4")];
+        let current = vec![server(1, HOUR_MS, "audit_days = 9")];
+        let saved_again = Known { current: current.clone(), saved }.all();
+        let second = rebuilt(&Known { current, saved: saved_again }, 2);
+        assert_eq!(second.settings, server(2, 0, "capacity = 4\naudit_days = 9").settings);
+    }
+
+    #[test]
     fn each_server_gets_its_own_database_back() {
-        let with = |id| Installation {
-            database: Some(format!("mongodb://db/n{id}")),
-            ..server(id, 0, "")
+        let with = |id, host| {
+            let url = format!("mongodb://{host}/n{id}");
+            let files = [("/etc/credstore/store".into(), HostFile::private(url.clone().into()))];
+            Installation { database: Some(url), files: files.into(), ..server(id, 0, "") }
         };
-        let known = Known { current: vec![with(1)], saved: vec![with(1), with(2)] };
+        let known =
+            Known { current: vec![with(1, "new")], saved: vec![with(1, "db"), with(2, "db")] };
         assert!(rebuilt(&known, 1).refusals.is_empty());
         let second = rebuilt(&known, 2);
         assert!(second.refusals.is_empty());

@@ -71,6 +71,8 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
     if !proposal.confirm(&args.rebuild.remote).await? {
         return Ok(End::Done);
     }
+    // A repeated run must get the same settings, although this directory then has newer ones.
+    cluster.dir.saved.servers = known.all();
     cluster.save().await?;
     let execute = async {
         let id = match restored_id {
@@ -110,7 +112,7 @@ fn configuration(
     }
     let backed_up_at = of_backup.as_ref().map(|it| it.at_ms);
     let mut known = Known::newest(dir.saved.servers.clone(), of_backup);
-    match known.current.first() {
+    match known.current.iter().max_by_key(|it| it.at_ms) {
         Some(newest) => {
             if Some(newest.at_ms) == backed_up_at {
                 dir.learn(newest)?;

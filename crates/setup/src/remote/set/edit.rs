@@ -190,22 +190,12 @@ impl Edit {
     /// Replaces the URL in the files that have it, else in a new one. Returns the settings for that.
     fn set_store(&mut self, url: &str) -> Vec<(String, Option<Value>)> {
         let restart = Effect::of(Applies::Restart);
-        let old = self.after.database.replace(url.to_owned());
-        if old.as_deref() == Some(url) {
+        if self.after.database.as_deref() == Some(url) {
             return Vec::new();
         }
         self.lines.push(format!("store: -> {}", secrets::shown(url)));
-        let has_url = |file: &HostFile| {
-            old.as_ref()
-                .is_some_and(|old| encoding_rs::UTF_8.decode(&file.bytes).0.trim().starts_with(old))
-        };
-        let holders: Vec<_> = self
-            .after
-            .files
-            .iter()
-            .filter(|(_, file)| has_url(file))
-            .map(|(path, _)| path.clone())
-            .collect();
+        let holders = self.after.files.iter().filter(|(_, file)| self.after.has_store_url(file));
+        let holders: Vec<_> = holders.map(|(path, _)| path.clone()).collect();
         if holders.is_empty() {
             self.put(
                 Path::new(CONFIG_DIR).join(OWN_STORE),
