@@ -80,7 +80,9 @@ laptop_is_lost() {
     backup_is_encrypted chat3
     refused . hosts admin rustchat backup verify nightly --identity lost/backup.key
     quietly in_west rustchat setup upgrade --yes
-    hosts admin 'rm -r lost'
+    hosts admin 'cp rustchat-west/backup.key lost; rm -r rustchat-west; mv lost rustchat-west'
+    quietly in_west rustchat setup connect chat2.example
+    grep -q 'Run admin commands in \.' "$output"
 }
 
 part_changes() {

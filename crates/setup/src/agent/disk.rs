@@ -69,6 +69,7 @@ pub(super) fn replace_keeping_owner(path: &Path, file: &HostFile) -> Result<(), 
     // The owner is set before the file appears, so that the server can read it at any time.
     let replace = || {
         let dir = path.parent().unwrap_or(Path::new("/"));
+        fs::create_dir_all(dir)?;
         let mut draft = tempfile::NamedTempFile::new_in(dir)?;
         draft.write_all(&file.bytes)?;
         let (uid, gid) = owner.unzip();

@@ -1,7 +1,7 @@
 //! The private keys to which the nightly backups are encrypted. They stay in the cluster directory.
 
 use crate::configuration::Installation;
-use crate::files::{BACKUP_SERVICE, UNIT_CHANGES};
+use crate::files::{BACKUP_SERVICE, HostFile, UNIT_CHANGES};
 use age::secrecy::ExposeSecret;
 use rustchat_cli_core::config::settings::variable;
 use rustchat_cli_core::machine::archive::{PRIVATE, failed};
@@ -66,9 +66,16 @@ pub(super) fn recipients_of(installation: &Installation) -> Vec<String> {
     words.filter(|word| word.starts_with("age1")).map(str::to_owned).collect()
 }
 
-/// The drop-in in which version 0.4 names the recipient, if the server has it with nothing else.
-pub(super) fn released_drop_in(installation: &Installation) -> Option<PathBuf> {
+/// The drop-in in which version 0.4 names the recipients.
+pub(super) fn drop_in(recipients: &[&str]) -> (PathBuf, HostFile) {
     let path = Path::new(UNIT_CHANGES).join(format!("{BACKUP_SERVICE}.d/10-setup.conf"));
+    let text = format!("[Service]\nEnvironment={}={}\n", variable(SETTING), recipients.join(","));
+    (path, HostFile::public(text.into()))
+}
+
+/// The path of that drop-in, if the server has it with nothing else.
+pub(super) fn released_drop_in(installation: &Installation) -> Option<PathBuf> {
+    let (path, _) = drop_in(&[]);
     let start = format!("Environment={}=", variable(SETTING));
     let text = str::from_utf8(&installation.files.get(&path)?.bytes).ok()?;
     text.lines().all(|line| line == "[Service]" || line.starts_with(&start)).then_some(path)

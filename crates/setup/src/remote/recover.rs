@@ -43,7 +43,10 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let mut proposal = Proposal::default();
     cluster.check_identities(&mut proposal)?;
     let is_merging = |host: &Host| matches!(host.state.repair, Some(Repair::Merge { .. }));
-    let needs_recovery = cluster.view.leader.is_none() || cluster.hosts.iter().any(is_merging);
+    // A recovered server may have been started before it had the other survivors' shards.
+    let is_alone = cluster.view.members.iter().filter(|member| member.is_voter).count() == 1;
+    let needs_recovery =
+        cluster.view.leader.is_none() || (is_alone && cluster.hosts.iter().any(is_merging));
     let survivors = match needs_recovery {
         true => Some(check_survivors(&mut cluster, args, &mut proposal).await?),
         false => None,
@@ -231,7 +234,9 @@ async fn restore_quorum(
             let request = Request::Recover { plans: merged, cluster: best.cluster.clone() };
             host.ask::<Consequences>(request).await?.print();
         }
-        merge(cluster, best_id, args).await?;
+        if !choice.majority || best.voters.iter().flatten().all(|id| *id == best.raft_id) {
+            merge(cluster, best_id, args).await?;
+        }
         newcomer::spread_nodes(cluster).await?;
         // After a recovery, the other survivors are of an earlier generation, and must rejoin.
         let is_peer = |plan: &&Plan| choice.majority && plan.generation == best.generation;

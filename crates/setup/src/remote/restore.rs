@@ -147,6 +147,11 @@ fn check_backup(
             head.cluster_name, dir.nodes.cluster
         ));
     }
+    if dir.nodes.cluster_id.is_some_and(|id| hex::encode(id) != head.cluster) {
+        let text = "the backup has another cluster ID than this directory. Unless the cluster has \
+                    been restored before, check that you have the right file";
+        proposal.warnings.push(text.to_owned());
+    }
     if head.is_partial() && !args.rebuild.partial_ok {
         let advice = "choose a whole backup, or give up the rest with --partial-ok";
         proposal.refusals.push(format!("the backup has only a part of the history: {advice}"));

@@ -39,7 +39,7 @@ pub struct Declaration {
     pub(super) is_listed: bool,
     /// The minor version that added the setting, from 0.5 on. `config show` lists newer settings
     /// last, so that the others keep their lines.
-    pub(super) since: u8,
+    pub since: u8,
     pub(super) kind: Kind,
     pub(super) value_name: &'static str,
     pub(super) check: fn(&str) -> Result<(), String>,

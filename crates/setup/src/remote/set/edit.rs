@@ -45,7 +45,13 @@ pub(super) struct Edit {
 }
 
 impl Edit {
-    pub(super) fn of(before: &Installation, nodes: &Nodes, wish: &Wish) -> Result<Self, Failure> {
+    /// `version` is that of the installed binary.
+    pub(super) fn of(
+        before: &Installation,
+        version: &str,
+        nodes: &Nodes,
+        wish: &Wish,
+    ) -> Result<Self, Failure> {
         let mut edit = Self {
             change: Change::default(),
             after: before.clone(),
@@ -64,8 +70,18 @@ impl Edit {
         if let Some(url) = &wish.store {
             settings.extend(edit.set_store(url));
         }
+        if !is_known(backup_key::SETTING, version)
+            && let Some(recipients) = settings.remove(backup_key::SETTING)
+        {
+            edit.set_recipients_in_unit(recipients.as_ref());
+        }
         for (key, value) in &settings {
-            edit.set(key, value.as_ref())?;
+            match is_known(key, version) {
+                true => edit.set(key, value.as_ref())?,
+                false => edit.refusals.push(format!(
+                    "version {version} has no {key}: run `rustchat setup upgrade` first"
+                )),
+            }
         }
         if settings.contains_key(backup_key::SETTING)
             && let Some(path) = backup_key::released_drop_in(before)
@@ -213,6 +229,22 @@ impl Edit {
         Vec::new()
     }
 
+    /// Version 0.4 takes the recipients only from a variable.
+    fn set_recipients_in_unit(&mut self, recipients: Option<&Value>) {
+        let keys = recipients.and_then(Value::as_array).into_iter().flatten();
+        let keys: Vec<_> = keys.filter_map(Value::as_str).collect();
+        let (path, file) = backup_key::drop_in(&keys);
+        if self.after.files.contains_key(&path)
+            && backup_key::released_drop_in(&self.after).is_none()
+        {
+            return self.check_not_overridden(backup_key::SETTING);
+        }
+        let old = self.after.files.remove(&path);
+        self.check_not_overridden(backup_key::SETTING);
+        self.after.files.extend(old.map(|old| (path.clone(), old)));
+        self.put(path, Some(file), Effect::of(Applies::NextBackup));
+    }
+
     /// A flag or variable in a unit would silently win over the file.
     fn check_not_overridden(&mut self, key: &str) {
         let (variable, flag) = (settings::variable(key), settings::flag(key));
@@ -225,6 +257,11 @@ impl Edit {
             self.refusals.push(text);
         }
     }
+}
+
+fn is_known(key: &str, version: &str) -> bool {
+    let minor = version.strip_prefix("0.").and_then(|rest| rest.split('.').next()?.parse().ok());
+    minor.zip(settings::declaration(key)).is_none_or(|(minor, setting)| setting.since <= minor)
 }
 
 /// The settings that a change of the setup choices affects. Others keep their values, and lists
@@ -270,7 +307,7 @@ mod tests {
     }
 
     fn edit(before: &Installation, wish: &Wish) -> Edit {
-        Edit::of(before, &nodes_text::parse(NODES_TEXT).unwrap(), wish).unwrap()
+        Edit::of(before, "0.5.0", &nodes_text::parse(NODES_TEXT).unwrap(), wish).unwrap()
     }
 
     fn setting(key: &str, value: impl Into<Value>) -> Wish {
@@ -306,6 +343,17 @@ mod tests {
         assert_eq!(effect(setting("irc", "off")), Effect::of(Applies::Restart));
         assert_eq!(effect(setting("log.level", "debug")), Effect::of(Applies::Reload));
         assert_eq!(effect(setting("backup_copy", "true")), Effect::of(Applies::NextBackup));
+    }
+
+    #[test]
+    fn version_0_4_gets_a_new_backup_key_but_no_newer_setting() {
+        let before = server("", "[Service]\nEnvironment=RUSTCHAT_BACKUP_RECIPIENTS=age1old\n");
+        let nodes = nodes_text::parse(NODES_TEXT).unwrap();
+        let edit = |wish| Edit::of(&before, "0.4.0", &nodes, &wish).unwrap();
+        let new_key = edit(setting(backup_key::SETTING, vec!["age1new"]));
+        assert_eq!(backup_key::recipients_of(&new_key.after), ["age1new"]);
+        assert!(new_key.after.settings.is_empty() && new_key.refusals.is_empty());
+        assert!(edit(setting("backup_copy", "true")).refusals[0].contains("setup upgrade"));
     }
 
     #[test]

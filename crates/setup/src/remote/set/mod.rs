@@ -55,9 +55,11 @@ pub(crate) async fn run(args: &SetArgs) -> Outcome {
         ));
     }
     let mut edits = BTreeMap::new();
-    for installation in cluster.installations().iter().filter(|it| selected.contains(&it.node_id)) {
+    for host in cluster.hosts.iter().filter(|host| selected.contains(&host.node.node_id)) {
+        let Some(installation) = &host.installation else { continue };
         let nodes = crate::nodes_text::parse(&installation.nodes)?;
-        edits.insert(installation.node_id, Edit::of(installation, &nodes, &wish)?);
+        let version = host.state.installed_version.as_deref().unwrap_or(VERSION);
+        edits.insert(installation.node_id, Edit::of(installation, version, &nodes, &wish)?);
     }
     print_differences(&cluster, &edits)?;
     if new_key.is_none() {
@@ -67,6 +69,11 @@ pub(crate) async fn run(args: &SetArgs) -> Outcome {
     let has_work = |host: &Host| {
         edits.get(&host.node.node_id).is_some_and(|edit| effect(host, edit) != Effect::default())
     };
+    for edit in edits.values() {
+        let about = |text| format!("{}: {text}", edit.after.host);
+        proposal.refusals.extend(edit.refusals.iter().map(about));
+    }
+    proposal.check()?;
     let hosts = cluster.front(has_work);
     rolling::sort(hosts, &view);
     for host in &mut *hosts {
@@ -190,7 +197,6 @@ async fn check(
 ) -> Result<(), Failure> {
     let name = host.node.host.clone();
     let about = |text: &String| format!("{name}: {text}");
-    proposal.refusals.extend(edit.refusals.iter().map(about));
     let installed = host.state.installed_version.clone().unwrap_or_default();
     let running = view.server(host.node.node_id).map(|server| &server.version);
     if effect(host, edit).restart && running.is_some_and(|running| *running != installed) {
@@ -201,9 +207,6 @@ async fn check(
         host.ask(Request::ValidateChange(edit.change.clone())).await?;
     proposal.refusals.extend(errors.iter().map(about));
     proposal.warnings.extend(warnings.iter().map(about));
-    if !errors.is_empty() && installed != VERSION {
-        proposal.refusals.push(about(&format!("newer settings need an upgrade from {installed}")));
-    }
     let is_on =
         |key: &str| edit.after.settings.get(key).is_some_and(|it| it.as_str() != Some("off"));
     if edit.changed_keys.contains("web") && !is_on("web") && !is_on("hooks") {
