@@ -117,6 +117,8 @@ backups_leave_the_hosts() {
     all_are_healthy_voters
     confirmed "$copy"
     same "$(hosts on desk 'ls /srv/s3/west-backups | wc -l')" 3
+    # Only chat2 had a nightly backup. The tests have replaced each other.
+    same "$(on_servers 'ls -A /var/backups/rustchat | wc -l' | xargs)" '1 2 1'
 
     step "status reports a failed copy"
     hosts on chat2 'mv /usr/bin/rclone /root'

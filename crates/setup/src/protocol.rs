@@ -55,6 +55,8 @@ pub(crate) enum Request {
     Systemctl(Vec<String>),
     /// Runs the service of the nightly backup once.
     BackUp,
+    /// The same, but its backup replaces that of the previous test.
+    TestBackup,
     /// Fails with the end of the server's log if its service has given up.
     CheckService,
     /// Restarts the service, and answers once its old process has ended.

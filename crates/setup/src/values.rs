@@ -27,8 +27,20 @@ pub(crate) fn dotted(table: toml::Table) -> Values {
 pub(crate) fn parse_setting(text: &str) -> Result<(String, toml::Value), String> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE, such as capacity=2")?;
     let key = parse_key(key)?;
-    settings::check(&key, value)?;
-    Ok((key.clone(), settings::typed(&key, value)?))
+    // An unset shell variable must not turn encryption off.
+    if key == "backup_recipients" && value.trim().is_empty() {
+        return Err("write public keys, or [] to turn encryption off".to_owned());
+    }
+    let value = list_in_brackets(value).unwrap_or_else(|| value.to_owned());
+    settings::check(&key, &value)?;
+    Ok((key.clone(), settings::typed(&key, &value)?))
+}
+
+/// Converts `["a", "b"]`, as in the file, to `a,b`.
+fn list_in_brackets(text: &str) -> Option<String> {
+    let list: toml::Value = text.parse().ok()?;
+    let items: Option<Vec<_>> = list.as_array()?.iter().map(toml::Value::as_str).collect();
+    Some(items?.join(","))
 }
 
 /// Accepts the settings that `setup` can change.
@@ -81,7 +93,18 @@ mod tests {
                     preferred_leader = true\nirc = 'off'\nlinks = ['a:1', 'b:2']";
         let parsed = Values::from(given.map(|text| parse_setting(text).unwrap()));
         assert_eq!(parsed, dotted(file.parse().unwrap()));
-        for wrong in ["capacity", "capacity=x", "capcity=1", "irc=6697", "node=1", "store=x"] {
+        let list = |text| parse_setting(text).unwrap().1.to_string();
+        assert_eq!(list("links=['a:1', \"b:2\"]"), list("links=a:1,b:2"));
+        assert_eq!([list("backup_recipients=[]"), list("audit_days=9")], ["[]", "9"]);
+        for wrong in [
+            "backup_recipients=",
+            "capacity",
+            "capacity=x",
+            "capcity=1",
+            "irc=6697",
+            "node=1",
+            "store=x",
+        ] {
             assert!(parse_setting(wrong).is_err(), "{wrong}");
         }
     }

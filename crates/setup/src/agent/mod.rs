@@ -6,6 +6,7 @@ mod disk;
 mod recovery;
 mod service;
 pub(crate) mod survey;
+mod test_backup;
 
 use super::configuration::Installation;
 use super::files::BACKUP_TIMER;
@@ -83,6 +84,7 @@ async fn execute(
         Request::Rustchat(args) => drop(service::output_of(std::env::current_exe()?, args).await?),
         Request::Systemctl(args) => drop(service::output_of("systemctl", args).await?),
         Request::BackUp => service::back_up().await?,
+        Request::TestBackup => test_backup::run(service::back_up()).await?,
         Request::CheckService => service::check().await?,
         Request::Restart => service::restart().await?,
         Request::Authority => return answer(disk::authority()?),

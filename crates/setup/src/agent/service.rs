@@ -164,6 +164,11 @@ async fn has_failed(unit: &str) -> bool {
 }
 
 async fn with_log(unit: &str) -> Failure {
-    let log = output_of("journalctl", ["--lines=8", "--output=cat", "--unit", unit]).await;
+    // The lines of the last run alone, if systemd still knows it.
+    let filter = match property(unit, "InvocationID").await {
+        Ok(id) if !id.is_empty() => format!("_SYSTEMD_INVOCATION_ID={id}"),
+        _ => format!("--unit={unit}"),
+    };
+    let log = output_of("journalctl", ["--lines=8", "--output=cat", &filter]).await;
     Failure::text(Kind::Again, format!("{unit} has failed:\n{}", log.unwrap_or_default()))
 }

@@ -103,10 +103,10 @@ impl Host {
         Ok(())
     }
 
-    pub(super) async fn back_up(&mut self) -> Result<(), Failure> {
+    pub(super) async fn test_backup(&mut self) -> Result<(), Failure> {
         self.report("backing up")?;
         self.has_backed_up = true;
-        self.execute(Request::BackUp).await
+        self.execute(Request::TestBackup).await
     }
 
     pub(super) async fn stop(&mut self) -> Result<(), Failure> {

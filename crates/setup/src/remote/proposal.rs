@@ -29,7 +29,7 @@ impl Proposal {
     pub(super) fn print_warnings(&self) {
         for (index, warning) in self.warnings.iter().enumerate() {
             if !self.warnings[..index].contains(warning) {
-                warn(&format!("warning: {warning}"));
+                warn_lines(&format!("warning: {warning}"));
             }
         }
     }
@@ -62,6 +62,11 @@ impl Proposal {
         }
         Ok(true)
     }
+}
+
+/// For a text with a table or a log in it.
+pub(super) fn warn_lines(text: &str) {
+    text.lines().for_each(warn);
 }
 
 /// Adds the advice for a failure after the first change.

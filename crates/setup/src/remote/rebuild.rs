@@ -7,7 +7,7 @@ use super::host::Host;
 use super::inherit::Overrides;
 use super::latest::Known;
 use super::newcomer::{self, Newcomer};
-use super::proposal::Proposal;
+use super::proposal::{Proposal, warn_lines};
 use super::waiting::{self, START_TIME};
 use crate::agent::survey;
 use crate::args::RebuildArgs;
@@ -15,11 +15,12 @@ use crate::files::NODES;
 use crate::given_files::GivenFiles;
 use crate::given_files::read_store_url;
 use crate::protocol::{Chunk, ClusterView, Request};
+use rustchat_backup::Checked;
 use rustchat_chat::ids::NodeId;
-use rustchat_cli_core::backup_file;
+use rustchat_cli_core::backup_file::{self, Identities};
 use rustchat_cli_core::console::output::{print_lines, warn};
 use rustchat_cli_core::console::progress::Meter;
-use rustchat_cli_core::outcome::{End, Failure, Outcome};
+use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_cli_core::shared_args::TrustArgs;
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
@@ -41,6 +42,24 @@ impl Consequences {
 pub(super) fn identities(dir: &Path, args: &RebuildArgs) -> Vec<PathBuf> {
     let own = dir.join(backup_key::FILE);
     args.identity.iter().cloned().chain(own.exists().then_some(own)).collect()
+}
+
+/// Reads all of a backup on this machine.
+pub(super) fn verify(dir: &Path, file: &Path, args: &RebuildArgs) -> Result<Checked, Failure> {
+    let keys = Identities::read(&identities(dir, args))?;
+    let verified = backup_file::verify(file, &keys).map_err(|why| {
+        if why.kind != Kind::Auth {
+            return why;
+        }
+        let text = format!(
+            "neither {} nor a key from --identity decrypts {}. This copy of the cluster directory \
+             may be older than the backup key: name the newer key with --identity FILE",
+            dir.join(backup_key::FILE).display(),
+            file.display()
+        );
+        Failure::text(why.kind, text)
+    })?;
+    Ok(verified.checked)
 }
 
 /// Sends a backup from this machine. It is decrypted here, so the private key stays here.
@@ -119,13 +138,20 @@ pub(super) async fn start_first(host: &mut Host, with_backups: bool) -> Result<(
     Ok(())
 }
 
+pub(super) const ACCESS_REMINDER: &str = "warning: access that was revoked in the lost time is \
+    valid again: see \"Revoke access again\" in docs/admin/recovery.md";
+
 pub(super) const FINAL_STEP: &str =
     "Check the certificates, and run the nightly backup on each server.";
 
 /// Checks the certificates and the nightly backups of these servers, and reports what is left to do.
-pub(super) async fn finish(cluster: &mut Cluster, node_ids: &[NodeId]) -> Outcome {
+/// `left` is what the caller already knows of that.
+pub(super) async fn finish(
+    cluster: &mut Cluster,
+    node_ids: &[NodeId],
+    mut left: Vec<String>,
+) -> Outcome {
     cluster.save().await?;
-    let mut left = Vec::new();
     for (node, _) in &cluster.absent {
         left.push(format!(
             "server {0} is down: run `rustchat setup replace {0}` once {1} is back, or add --host \
@@ -149,13 +175,13 @@ pub(super) async fn finish(cluster: &mut Cluster, node_ids: &[NodeId]) -> Outcom
             let advice = "run `rustchat setup set --new-backup-key`";
             warn(&format!("warning: {name} has no key to encrypt its backups to: {advice}"));
         }
-        left.extend(host.back_up().await.err().map(|why| why.to_string()));
+        left.extend(host.test_backup().await.err().map(|why| why.to_string()));
     }
     print_lines(&format!("\n{}", hosts[0].survey().await?.table))?;
     let mut notes =
         Proposal { warnings: newcomer::name_problems(cluster).await, ..Proposal::default() };
     cluster.check_backup_key(&mut notes);
     notes.print_warnings();
-    left.iter().for_each(|text| warn(&format!("still to do: {text}")));
+    left.iter().for_each(|text| warn_lines(&format!("still to do: {text}")));
     Ok(if left.is_empty() { End::Done } else { End::Degraded })
 }

@@ -16,7 +16,6 @@ use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::history;
 use rustchat_backup::recovery::plan::{MergedPlans, Plan, SCHEMA};
 use rustchat_chat::ids::NodeId;
-use rustchat_cli_core::backup_file::{self, Identities};
 use rustchat_cli_core::console::output::{print_text, warn};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde::Deserialize;
@@ -37,8 +36,9 @@ impl Survivors {
 
 pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
-    let identities = Identities::read(&rebuild::identities(&dir.path, &args.rebuild))?;
-    args.merge.iter().try_for_each(|file| backup_file::verify(file, &identities).map(drop))?;
+    for file in &args.merge {
+        rebuild::verify(&dir.path, file, &args.rebuild)?;
+    }
     let mut cluster = Cluster::connect(dir, &args.rebuild.remote, &args.rebuild.host).await?;
     let mut proposal = Proposal::default();
     cluster.check_identities(&mut proposal)?;
@@ -94,7 +94,11 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
         restore_quorum(&mut cluster, survivors, args).await?;
     }
     let all = bring_back(&mut cluster, new, with_backups).await.map_err(interrupted)?;
-    rebuild::finish(&mut cluster, &all).await.map_err(interrupted)
+    let end = rebuild::finish(&mut cluster, &all, Vec::new()).await.map_err(interrupted)?;
+    if survivors.is_some_and(|survivors| !survivors.are_majority()) {
+        warn(rebuild::ACCESS_REMINDER);
+    }
+    Ok(end)
 }
 
 fn votes(view: &ClusterView, node_id: NodeId) -> bool {

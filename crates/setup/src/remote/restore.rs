@@ -15,7 +15,6 @@ use crate::protocol::{Repair, Request};
 use rustchat_backup::Checked;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::time::rfc3339;
-use rustchat_cli_core::backup_file::{self, Identities};
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde::Deserialize;
@@ -24,6 +23,8 @@ use serde::Deserialize;
 #[derive(Deserialize)]
 struct Restored {
     cluster: RestoredCluster,
+    /// The revocations that the restore has undone, if it could read the old data.
+    undone: Vec<String>,
     #[serde(flatten)]
     consequences: Consequences,
 }
@@ -35,10 +36,9 @@ struct RestoredCluster {
 
 pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
     let mut dir = ClusterDirectory::find(args.dir.as_deref())?;
-    let identities = Identities::read(&rebuild::identities(&dir.path, &args.rebuild))?;
-    let checked = backup_file::verify(&args.backup, &identities)?.checked;
+    let checked = rebuild::verify(&dir.path, &args.backup, &args.rebuild)?;
     let mut proposal = Proposal::default();
-    let mut known = configuration(&mut dir, &checked, &mut proposal)?;
+    let (mut known, settings_warning) = configuration(&mut dir, &checked, &mut proposal)?;
     check_backup(&dir, &checked, args, &mut proposal);
     proposal.check()?;
 
@@ -62,6 +62,9 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
     let node_ids: Vec<_> = cluster.hosts.iter().map(|host| host.node.node_id).collect();
     let mut new =
         rebuild::newcomers(&mut cluster, &node_ids, &known, &args.rebuild, &mut proposal).await?;
+    proposal
+        .warnings
+        .extend(settings_warning.filter(|_| new.iter().any(|it| it.inherited.is_some())));
     keep_encrypting(&cluster.dir, &mut new);
     rebuild::warn_of_absent(&cluster, &mut proposal);
     newcomer::check_network(&mut cluster, &new, |_| false, &mut proposal).await?;
@@ -75,8 +78,8 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
     cluster.dir.saved.servers = known.all();
     cluster.save().await?;
     let execute = async {
-        let id = match restored_id {
-            Some(id) => id,
+        let (id, undone) = match restored_id {
+            Some(id) => (id, Vec::new()),
             None => restore(&mut cluster, &new[0], &backup, progress.is_some(), args).await?,
         };
         cluster.dir.set_text(nodes_text::with_cluster_id(&cluster.dir.text, &id)?)?;
@@ -87,18 +90,21 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
             cluster.host(first)?.rustchat("push resume").await?;
         }
         newcomer::admit(&mut cluster, &new[1..], first, with_backups).await?;
-        let end = rebuild::finish(&mut cluster, &node_ids).await?;
+        let left = undone.iter().map(|change| format!("repeat this change: {change}")).collect();
+        let end = rebuild::finish(&mut cluster, &node_ids, left).await?;
+        warn(rebuild::ACCESS_REMINDER);
         cluster.host(first)?.execute(Request::RecordRepair(None)).await.map(|()| end)
     };
     Box::pin(execute).await.map_err(interrupted)
 }
 
-/// Finds the latest configuration, and takes the list of hosts from it.
+/// Finds the latest configuration, and takes the list of hosts from it. Also returns a warning
+/// if it is not the one in the backup.
 fn configuration(
     dir: &mut ClusterDirectory,
     checked: &Checked,
     proposal: &mut Proposal,
-) -> Result<Known, Failure> {
+) -> Result<(Known, Option<String>), Failure> {
     let read = |bytes: &Vec<u8>| serde_json::from_slice::<Snapshot>(bytes);
     let snapshot = checked.configuration.as_ref().map(read).transpose().map_err(|why| {
         Failure::text(Kind::Data, format!("the settings in the backup cannot be read: {why}"))
@@ -112,26 +118,24 @@ fn configuration(
     }
     let backed_up_at = of_backup.as_ref().map(|it| it.at_ms);
     let mut known = Known::newest(dir.saved.servers.clone(), of_backup);
-    match known.current.iter().max_by_key(|it| it.at_ms) {
-        Some(newest) => {
-            if Some(newest.at_ms) == backed_up_at {
-                dir.learn(newest)?;
-                dir.saved_nodes = dir.nodes.clone();
-            } else {
-                proposal.warnings.push(format!(
-                    "the settings are those that this directory saved at {}",
-                    rfc3339(newest.at_ms)
-                ));
-            }
+    let warning = match known.current.iter().max_by_key(|it| it.at_ms) {
+        Some(newest) if Some(newest.at_ms) == backed_up_at => {
+            dir.learn(newest)?;
+            dir.saved_nodes = dir.nodes.clone();
+            None
         }
+        Some(newest) => Some(format!(
+            "the settings are those that this directory saved at {}",
+            rfc3339(newest.at_ms)
+        )),
         None => {
             known.current = dir.first_day_installations()?;
             let text = "neither the backup nor this directory has the servers' latest settings, so \
                         they get those of the first day. Repeat later changes with --set KEY=VALUE";
-            proposal.warnings.push(text.to_owned());
+            Some(text.to_owned())
         }
-    }
-    Ok(known)
+    };
+    Ok((known, warning))
 }
 
 fn check_backup(
@@ -190,14 +194,17 @@ async fn check_old_cluster(
             ));
         }
     }
+    let advice = match cluster.view.leader {
+        Some(_) => "to replace the data of this working cluster, add --move-aside",
+        None => "run `rustchat setup recover` to keep it, or add --move-aside",
+    };
     for host in cluster.hosts.iter_mut().filter(|host| host.installation.is_some()) {
         checks::program(host, proposal);
         let has_data =
             host.state.is_running || host.ask::<serde_json::Value>(Request::Plan).await.is_ok();
         if has_data && !args.move_aside && Some(host.node.node_id) != begun {
             proposal.refusals.push(format!(
-                "{} still has its data, which is newer than a backup: run `rustchat setup recover`, \
-                 or add --move-aside",
+                "{} still has its data, which is newer than a backup: {advice}",
                 host.node.host
             ));
         }
@@ -253,14 +260,14 @@ fn describe(
     proposal.steps.push(rebuild::FINAL_STEP.to_owned());
 }
 
-/// Returns the ID of the new cluster.
+/// Returns the ID of the new cluster, and the revocations that are undone.
 async fn restore(
     cluster: &mut Cluster,
     first: &Newcomer,
     backup: &str,
     has_begun: bool,
     args: &RestoreArgs,
-) -> Result<String, Failure> {
+) -> Result<(String, Vec<String>), Failure> {
     for host in cluster.hosts.iter_mut().filter(|host| host.installation.is_some()) {
         host.stop().await?;
     }
@@ -296,5 +303,5 @@ async fn restore(
     };
     host.execute(record(Some(restored.cluster.id.clone()))).await?;
     restored.consequences.print();
-    Ok(restored.cluster.id)
+    Ok((restored.cluster.id, restored.undone))
 }

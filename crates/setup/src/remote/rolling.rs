@@ -48,7 +48,8 @@ fn obstacles(view: &ClusterView, node_id: NodeId) -> Vec<String> {
     let mut all = Vec::new();
     for other in others.map(|member| member.node_id).filter(|other| !view.is_ready(*other)) {
         let why = view.server(other).map_or("no answer".to_owned(), |it| it.obstacles.join(", "));
-        all.push(format!("server {other} is not ready ({why}): see `rustchat status`"));
+        all.push(format!("server {other} is not ready ({why}), so no other one can be restarted safely: bring it \
+             back first, or run `rustchat setup replace {other}`"));
     }
     if view.leader.is_none() {
         all.push("the cluster has no leader: see `rustchat status`".to_owned());

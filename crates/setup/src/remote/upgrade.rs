@@ -42,7 +42,8 @@ pub(crate) async fn run(args: &UpgradeArgs) -> Outcome {
     cluster.save().await?;
     let hosts = cluster.front(is_selected);
     if let Some(index) = backup {
-        hosts[index].back_up().await.map_err(|why| {
+        hosts[index].report("backing up")?;
+        hosts[index].execute(Request::BackUp).await.map_err(|why| {
             Failure::text(why.kind, format!("{why}\nCorrect that, or add --no-backup."))
         })?;
     }

@@ -7,7 +7,7 @@ use rustchat_cli_core::outcome::Failure;
 use std::path::PathBuf;
 
 /// `None` keeps a choice, and an empty text removes it.
-#[derive(Default)]
+#[derive(Default, PartialEq, Eq)]
 pub(super) struct WebChanges {
     pub certificate: Option<Certificate>,
     pub name: Option<String>,

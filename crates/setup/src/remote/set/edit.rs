@@ -2,7 +2,7 @@
 
 use super::choices::WebChanges;
 use crate::configuration::{Installation, named_files, web_certificate_file};
-use crate::files::{HTTPS_ROOTS, HostFile, NODES, SETTINGS};
+use crate::files::{HTTPS_ROOTS, HostFile, NODES, PUBLIC, SETTINGS};
 use crate::given_files::GivenFiles;
 use crate::protocol::{Change, Effect};
 use crate::remote::backup_key;
@@ -31,6 +31,16 @@ pub(super) struct Wish {
     pub certificate: Vec<(&'static str, HostFile)>,
     /// The new certificate of `--web own`.
     pub own_certificate: Option<HostFile>,
+}
+
+impl Wish {
+    pub(super) fn is_empty(&self) -> bool {
+        self.settings.is_empty()
+            && self.web == WebChanges::default()
+            && (self.discovery, &self.store) == (None, &None)
+            && self.files.names().next().is_none()
+            && self.certificate.is_empty()
+    }
 }
 
 /// The change of one server.
@@ -99,6 +109,52 @@ impl Edit {
         let touched = before.files.iter().filter(|(path, _)| edit.change.files.contains_key(*path));
         edit.change.expected = touched.map(|(path, file)| (path.clone(), file.clone())).collect();
         Ok(edit)
+    }
+
+    /// Warns of changes that leave the servers healthy, but take a protection away.
+    pub(super) fn risks(&self) -> Vec<String> {
+        let value = |key: &str| self.after.settings.get(key);
+        let is_on =
+            |key: &str| value(key).is_some_and(|it| !matches!(it.as_str(), Some("off" | "")));
+        let risk = |key: &str| match (key, value(key)) {
+            ("web", _) if !is_on("web") && !is_on("hooks") => {
+                Some("without the web UI's port, webhooks stop working unless you set \"hooks\"")
+            }
+            ("push", None | Some(Value::Boolean(false))) => {
+                Some("without push, urgent messages reach no phone")
+            }
+            ("backup_recipients", Some(Value::Array(keys))) if keys.is_empty() => {
+                Some("the nightly backups and their copies will not be encrypted")
+            }
+            ("backup_copy", _) if !is_on(key) => Some("the nightly backups will stay on the hosts"),
+            ("copies", Some(Value::Integer(1))) => {
+                Some("with one copy, a lost disk loses messages")
+            }
+            ("insecure_plain", Some(Value::Boolean(true))) => {
+                Some("without TLS, anybody on the network can read and change everything")
+            }
+            _ => None,
+        };
+        self.changed_keys.iter().filter_map(|key| risk(key)).map(str::to_owned).collect()
+    }
+
+    /// Warns of new values that may have a secret, if all users of the host can read the settings.
+    pub(super) fn exposed_secrets(&self) -> Vec<String> {
+        let file = self.after.files.get(&Path::new(CONFIG_DIR).join(SETTINGS));
+        let is_exposed = |key: &&String| {
+            let text = self.after.settings.get(*key).and_then(Value::as_str).unwrap_or_default();
+            // A command that names a file in the configuration directory usually has its keys there.
+            let may_have_secret =
+                text.contains(['=', '@']) || (text.contains(' ') && !text.contains(CONFIG_DIR));
+            may_have_secret && settings::declaration(key).is_some_and(|it| it.is_secret)
+        };
+        let keys = self.changed_keys.iter().filter(|_| file.is_some_and(|it| it.mode == PUBLIC));
+        let warning = |key| {
+            format!(
+                "all users of the hosts can read {key} in {SETTINGS}: keep passwords and keys out of it"
+            )
+        };
+        keys.filter(is_exposed).map(warning).collect()
     }
 
     fn set(&mut self, key: &str, value: Option<&Value>) -> Result<(), Failure> {
@@ -343,6 +399,20 @@ mod tests {
         assert_eq!(effect(setting("irc", "off")), Effect::of(Applies::Restart));
         assert_eq!(effect(setting("log.level", "debug")), Effect::of(Applies::Reload));
         assert_eq!(effect(setting("backup_copy", "true")), Effect::of(Applies::NextBackup));
+    }
+
+    #[test]
+    fn a_change_that_removes_a_protection_or_exposes_a_secret_gets_a_warning() {
+        let warnings = |wish| {
+            let edit = edit(&server("", ""), &wish);
+            [edit.risks(), edit.exposed_secrets()].concat().join("\n")
+        };
+        assert!(
+            warnings(setting("backup_recipients", Vec::<&str>::new())).contains("not be encrypted")
+        );
+        assert!(warnings(setting("backup_copy", "KEY=x copy")).contains("can read backup_copy"));
+        assert_eq!(warnings(setting("backup_copy", "rclone --config /etc/rustchat/a copy")), "");
+        assert_eq!(warnings(setting("copies", 2)), "");
     }
 
     #[test]

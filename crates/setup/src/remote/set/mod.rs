@@ -24,6 +24,7 @@ use choices::WebChanges;
 use edit::{Edit, Wish};
 use rollout::Rollout;
 use rustchat_chat::ids::NodeId;
+use rustchat_cli_core::backup_file::Encrypter;
 use rustchat_cli_core::console::output::{print_lines, print_text};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_cli_core::machine::web_certificate;
@@ -62,6 +63,19 @@ pub(crate) async fn run(args: &SetArgs) -> Outcome {
         edits.insert(installation.node_id, Edit::of(installation, version, &nodes, &wish)?);
     }
     print_differences(&cluster, &edits)?;
+    proposal
+        .warnings
+        .extend(edits.values().flat_map(|it| [it.exposed_secrets(), it.risks()].concat()));
+    if wish.is_empty() {
+        for host in
+            cluster.hosts.iter_mut().filter_map(|it| it.state.pending_change.take().map(|_| it))
+        {
+            let advice = "run that `rustchat setup set` command again";
+            proposal
+                .warnings
+                .push(format!("{} has an interrupted change: {advice}", host.node.host));
+        }
+    }
     if new_key.is_none() {
         cluster.check_backup_key(&mut proposal);
     }
@@ -133,6 +147,14 @@ fn wish(args: &SetArgs, new_key: Option<&NewKey>) -> Result<Wish, Failure> {
         if settings.insert(key.clone(), value).is_some() {
             return Err(Failure::usage(format!("{key} is changed twice: leave one out")));
         }
+    }
+    let recipients = settings.get(backup_key::SETTING).and_then(|it| it.as_ref()?.as_array());
+    let recipients =
+        recipients.into_iter().flatten().filter_map(|it| Some(it.as_str()?.to_owned()));
+    let recipients: Vec<_> = recipients.collect();
+    if !recipients.is_empty() {
+        // Rejects keys that the nightly job would reject.
+        Encrypter::new(&recipients, tempfile::tempfile()?)?;
     }
     let certificate = read_certificate(args.tls_cert.as_deref().zip(args.tls_key.as_deref()))?;
     Ok(Wish {
@@ -207,12 +229,6 @@ async fn check(
         host.ask(Request::ValidateChange(edit.change.clone())).await?;
     proposal.refusals.extend(errors.iter().map(about));
     proposal.warnings.extend(warnings.iter().map(about));
-    let is_on =
-        |key: &str| edit.after.settings.get(key).is_some_and(|it| it.as_str() != Some("off"));
-    if edit.changed_keys.contains("web") && !is_on("web") && !is_on("hooks") {
-        let text = "without the web UI's port, webhooks stop working unless you set \"hooks\"";
-        proposal.warnings.push(text.to_owned());
-    }
     if edit.changed_keys.contains("data") {
         let data = edit.after.settings.get("data").and_then(toml::Value::as_str);
         let data = data.map(|data| Path::new(CONFIG_DIR).join(data));
@@ -304,7 +320,7 @@ fn plan<'a>(
         lines.extend(backup.then(|| "(then runs the nightly backup, to test this)".to_owned()));
         proposal.steps.push(lines.join("\n  "));
     }
-    if orders_certificates {
+    if edits.values().any(|edit| changes(edit, &["acme"])) && orders_certificates {
         proposal.steps.push("Order certificates, accepting the CA's terms of service.".to_owned());
     }
     Rollout { view, within: args.within, is_all_at_once, orders_certificates, changes_copy_command }

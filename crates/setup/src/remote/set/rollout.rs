@@ -3,9 +3,8 @@
 use crate::files::SERVICE;
 use crate::protocol::{Change, ClusterView, Effect, Request};
 use crate::remote::host::Host;
-use crate::remote::proposal::interrupted;
+use crate::remote::proposal::{interrupted, warn_lines};
 use crate::remote::{rolling, waiting};
-use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{Failure, Kind};
 use std::slice;
 use std::time::Duration;
@@ -35,7 +34,7 @@ impl Rollout<'_> {
             }
             return Ok(());
         };
-        warn(&why.to_string());
+        warn_lines(&why.to_string());
         match self.roll_back(hosts).await {
             Ok(()) => {
                 let text = "the change failed, and was rolled back: all servers have their previous settings";
@@ -78,7 +77,7 @@ impl Rollout<'_> {
     }
 
     async fn back_up(&self, host: &mut Host) -> Result<(), Failure> {
-        host.back_up().await?;
+        host.test_backup().await?;
         if self.changes_copy_command {
             host.execute(Request::ForgetRemovedCopy).await?;
         }
@@ -141,7 +140,7 @@ impl Rollout<'_> {
             if host.has_backed_up
                 && let Err(why) = self.back_up(host).await
             {
-                warn(&why.to_string());
+                warn_lines(&why.to_string());
             }
         }
         Ok(())
