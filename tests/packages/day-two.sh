@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The parts `changes` and `disasters` of tests/packages/first-day, which sources this file. They run
-# the commands of the manual for settings, copies of backups, a lost laptop, recovery and restore.
+# The parts `changes`, `disasters` and `returns` of tests/packages/first-day, which sources this file.
+# They run the manual's commands for settings, backup copies, a lost laptop, recovery and restore.
 # shellcheck disable=SC2016,SC2154 # the machines' shells expand their commands; first-day has the variables
 
 # from_manual PAGE HEADING LANGUAGE [N]: the Nth block in that language below the heading.
@@ -47,6 +47,11 @@ settings_change() {
     refused 'same address' in_west rustchat setup set "'irc=[::]:443'" --yes
     refused 'rustchat setup set .* --push off' in_west "${setup/--push/--push off} --yes"
     same "$(invocations)" "$before"
+
+    step "a value that was edited by hand is put into force"
+    hosts on chat1 'sed -i s/:6697/:6698/ /etc/rustchat/rustchat.toml'
+    quietly in_west rustchat setup set "'irc=[::]:6698'" --node 1 --yes
+    hosts on chat1 ': </dev/tcp/127.0.0.1/6698'
 }
 
 failures_roll_back() {
@@ -189,12 +194,43 @@ old_servers_come_back() {
     hosts on chat3 systemctl stop rustchat
     soon refused 'still to do: server 3 is down' in_west rustchat setup recover --yes
     quietly in_west rustchat rooms add meanwhile
+    hosts on chat1 systemctl stop rustchat
     for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
     hosts on chat2 systemctl start rustchat
-    quietly in_west rustchat setup replace 2 --yes
+    quietly hosts on chat3 'systemctl start rustchat; rustchat status --wait leader'
+
+    step "no command takes them for the cluster"
+    refused 'server 2 is not part of the cluster' in_west rustchat status
+    refused 'has not joined since the recovery' in_west rustchat rooms add astray
+    refused 'no leader was found' in_west rustchat setup replace 1 --yes
+    hosts admin 'cp -a rustchat-west unaware; rm unaware/recovered.toml'
+    refused 'no leader was found' hosts admin rustchat setup replace 1 --dir unaware --yes
     quietly in_west rustchat setup recover --yes
+    grep -q 'Start server 1, which has the data of the last recovery' "$output"
     all_are_healthy_voters
     quietly hosts on chat3 rustchat rooms members meanwhile
+}
+
+old_servers_outlive_a_restore() {
+    local port
+    step "a restore without two hosts, which keep running"
+    backup_is_encrypted chat1
+    for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
+    refused 'still to do: server 3 is down' in_west rustchat setup restore ../nightly --move-aside --yes
+    for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
+    quietly hosts on chat2 rustchat status --wait leader
+    quietly in_west rustchat rooms add restored
+    quietly in_west rustchat setup replace 2 --yes
+    grep -q 'Stop server 3, which still runs' "$output"
+    quietly in_west rustchat setup recover --yes
+    all_are_healthy_voters
+    quietly hosts on chat3 rustchat rooms members restored
+}
+
+part_returns() {
+    start_with_team
+    old_servers_come_back
+    old_servers_outlive_a_restore
 }
 
 part_disasters() {
@@ -202,5 +238,4 @@ part_disasters() {
     backups_leave_the_hosts
     majority_is_lost
     hosts_are_lost
-    old_servers_come_back
 }

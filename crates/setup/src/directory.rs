@@ -233,7 +233,8 @@ fn read_snapshot(file: &Path) -> Result<Snapshot, Failure> {
 /// The current directory if it is this cluster's, else a new one in it.
 pub(crate) fn default_path(cluster: &str) -> PathBuf {
     let here = PathBuf::from(".");
-    let is_ours = config::read(NODES.as_ref()).is_ok_and(|nodes| nodes.cluster == cluster);
+    // If its nodes.conf is broken, the command must report that.
+    let is_ours = config::read(NODES.as_ref()).ok().is_none_or(|nodes| nodes.cluster == cluster);
     if is_ours && is_cluster_directory(&here) { here } else { format!("rustchat-{cluster}").into() }
 }
 

@@ -4,8 +4,11 @@
 use super::files::{HostFile, HostFiles, as_base64};
 use rustchat_backup::recovery::plan::MergedPlans;
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::shards::Slot;
 use rustchat_cli_core::config::settings::Applies;
+use rustchat_wire::code::GatewayState;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::PathBuf;
@@ -146,6 +149,15 @@ impl Effect {
 pub(crate) struct Validation {
     pub errors: Vec<String>,
     pub warnings: Vec<String>,
+    /// `None` if there are errors.
+    pub gateways: Option<BTreeMap<String, Value>>,
+}
+
+impl Validation {
+    pub(crate) fn has_unusable_gateway(&self) -> bool {
+        let mut all = self.gateways.iter().flat_map(BTreeMap::values);
+        all.any(|gateway| gateway["state"] == GatewayState::Unusable.code())
+    }
 }
 
 /// A repair that has begun on a host. Its data alone does not show how far it has come.
@@ -182,6 +194,8 @@ pub(crate) struct HostState {
     /// A change of the settings is neither committed nor rolled back.
     pub pending_change: Option<Effect>,
     pub repair: Option<Repair>,
+    /// The settings were written after the server had started, so it may not use them yet.
+    pub has_newer_settings: bool,
 }
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -235,6 +249,8 @@ pub(crate) struct ServerView {
     pub has_failed_reload: bool,
     /// The voters, as far as this server knows.
     pub voters: Vec<NodeId>,
+    /// Its shards; `None` if it has the whole history.
+    pub shards: Option<Vec<Slot>>,
     pub gateways: Gateways,
 }
 

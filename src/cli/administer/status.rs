@@ -7,9 +7,12 @@ use clap::Args;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::{duration, show_duration};
+use rustchat_cli_core::connection::lineage::Lineage;
 use rustchat_cli_core::connection::targets::find_targets;
 use rustchat_cli_core::console::output::reader_closed;
+use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::console::signals::Signals;
+use rustchat_cli_core::machine::installed::Machine;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_cli_core::shared_args::{SeekArgs, TargetArgs};
 use rustchat_net::security::Security;
@@ -110,7 +113,24 @@ pub(crate) async fn run(args: &StatusArgs) -> Outcome {
     let rows = ask_and_confirm(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
     print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
+    warn_of_old_servers(args, &rows);
     Ok(end(judgement.verdict))
+}
+
+/// Servers from before a recovery or restore may look like a working cluster.
+fn warn_of_old_servers(args: &StatusArgs, rows: &[NodeReport]) {
+    let lineage =
+        Machine::find(args.target.admin.nodes.as_deref()).and_then(|it| Lineage::beside(&it));
+    let Some(lineage) = lineage.ok().flatten().filter(|_| !args.target.names_a_server()) else {
+        return;
+    };
+    for status in rows.iter().filter_map(NodeReport::fresh).filter(|it| !lineage.includes(it)) {
+        warn(&format!(
+            "warning: server {0} is not part of the cluster that this directory recovered or \
+             restored, and users must not reach it: run `rustchat setup replace {0}`",
+            status.node_id
+        ));
+    }
 }
 
 /// Prints the status repeatedly until a signal arrives or the reader of standard output has closed

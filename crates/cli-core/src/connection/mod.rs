@@ -4,6 +4,7 @@ pub mod api;
 pub mod error;
 pub mod failover;
 pub mod http;
+pub mod lineage;
 mod login;
 pub mod own_server;
 pub mod selection;

@@ -1,5 +1,6 @@
 //! Both ends of a connection to the admin port of another host, over SSH.
 
+use super::lineage::Lineage;
 use super::session::Session;
 use super::ssh::{ANSWER, SshLogin};
 use crate::console::progress;
@@ -20,6 +21,7 @@ pub struct Tunnel {
     login: SshLogin,
     /// The host may have been given to another cluster since.
     cluster_key: String,
+    is_left_behind: bool,
 }
 
 /// Empty if this machine has no keys.
@@ -31,16 +33,26 @@ fn cluster_key(machine: &Machine) -> String {
 impl Tunnel {
     /// One for each server, starting with the one that answered most recently.
     pub(super) async fn to_all(machine: &Machine, login: &SshLogin) -> Result<Vec<Self>, Failure> {
+        let left_behind = Lineage::beside(machine)?.map(|it| it.left_behind).unwrap_or_default();
         let mut nodes = machine.nodes()?.nodes;
         if let Some(last) = &*LAST.lock().await {
             nodes.sort_by_key(|node| node.host != last.address);
         }
         let key = cluster_key(machine);
-        let to = |host| Self { host, login: login.clone(), cluster_key: key.clone() };
+        let to = |host| Self {
+            is_left_behind: left_behind.contains(&host),
+            host,
+            login: login.clone(),
+            cluster_key: key.clone(),
+        };
         Ok(nodes.into_iter().map(|node| to(node.host)).collect())
     }
 
     pub(super) async fn session(&self) -> Result<Session, Failure> {
+        if self.is_left_behind {
+            let text = "it has not joined since the recovery or restore, so it is not used";
+            return Err(Failure::text(Kind::Refused, text));
+        }
         if let Some(session) = Session::reuse(&mut *LAST.lock().await, &self.host).await {
             return Ok(session);
         }

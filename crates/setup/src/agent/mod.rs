@@ -27,7 +27,8 @@ use std::path::Path;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::task::JoinSet;
 
-const REJOIN: &str = "serve --rejoin --until-joined --until-stdin-closes --log-level error";
+const REJOIN: &str =
+    "serve --rejoin --until-joined --until-stdin-closes --log-level error --log-format text";
 
 /// `package` is the one that this program was unpacked from.
 pub(super) async fn run(package: Option<&Path>) -> Outcome {

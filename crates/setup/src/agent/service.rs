@@ -81,6 +81,15 @@ fn has_contents(file: &str, contents: &[u8]) -> bool {
     fs::read(file).is_ok_and(|bytes| bytes == contents)
 }
 
+fn is_newer_than_process(file: &str, process: &str) -> Option<bool> {
+    let file_age = fs::metadata(file).ok()?.modified().ok()?.elapsed().unwrap_or_default();
+    let uptime: f64 = fs::read_to_string("/proc/uptime").ok()?.split(' ').next()?.parse().ok()?;
+    // The start is field 22, in hundredths of a second since boot. Field 2 may contain spaces.
+    let status = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    let start: f64 = status.rsplit_once(") ")?.1.split(' ').nth(19)?.parse().ok()?;
+    Some(file_age.as_secs_f64() < uptime - start / 100.0)
+}
+
 pub(super) async fn inspect(node_id: NodeId, package: Option<&Path>) -> Result<HostState, Failure> {
     if !Path::new("/run/systemd/system").is_dir() {
         return Ok(HostState::default());
@@ -97,6 +106,7 @@ pub(super) async fn inspect(node_id: NodeId, package: Option<&Path>) -> Result<H
         has_node_key: tls::node_file(&keys, node_id).exists(),
         was_member: founded::beside_keys(&keys, node_id).exists(),
         is_running: process != "0",
+        has_newer_settings: is_newer_than_process(DEFAULT_FILE, &process).unwrap_or_default(),
         installed_version: version.split(' ').nth(1).map(str::to_owned),
         is_program_installed,
         is_program_running: has_contents(&format!("/proc/{process}/exe"), &own),

@@ -82,6 +82,7 @@ fn member(member: &MemberView) -> Member {
 
 fn server(status: &Status) -> ServerView {
     let shards = status.shards.as_ref().filter(|shards| shards.is_sharded());
+    let own = shards.and_then(|shards| shards.up().find(|it| it.raft_id == status.raft_id));
     let failed = health::ready(status).into_iter().filter(|check| !check.ok);
     ServerView {
         node_id: status.node_id,
@@ -95,6 +96,7 @@ fn server(status: &Status) -> ServerView {
         is_drained: status.draining && status.sessions == 0 && status.role != Role::Leader,
         has_failed_reload: Reason::ReloadFailed.is_reported_by(status),
         voters: status.members.iter().filter(|it| it.voter).map(|it| it.server.node_id).collect(),
+        shards: own.map(|own| own.held.iter().collect()),
         gateways: gateways(status),
     }
 }

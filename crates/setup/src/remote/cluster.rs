@@ -10,10 +10,12 @@ use crate::args::RemoteArgs;
 use crate::configuration::Installation;
 use crate::directory::ClusterDirectory;
 use crate::nodes_text;
-use crate::protocol::ClusterView;
+use crate::protocol::{ClusterView, Request, ServerView};
 use futures::future::join_all;
+use rustchat_backup::recovery::plan::Plan;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::Node;
+use rustchat_cli_core::connection::lineage::Lineage;
 use rustchat_cli_core::connection::ssh::SshLogin;
 use rustchat_cli_core::console::output::print_lines;
 use rustchat_cli_core::outcome::{Failure, Kind};
@@ -29,6 +31,8 @@ pub(super) struct Cluster {
     pub absent: Vec<(Node, Failure)>,
     /// The cluster before any change.
     pub view: ClusterView,
+    /// `None` unless this directory has recovered or restored the cluster.
+    pub lineage: Option<Lineage>,
     login: SshLogin,
     programs: Vec<Program>,
 }
@@ -43,8 +47,9 @@ impl Cluster {
         let login = args.login(&dir.path)?;
         let programs = Program::read_all(&args.program)?;
         let view = ClusterView::default();
+        let lineage = Lineage::read(&dir.path, &dir.nodes)?;
         let mut cluster =
-            Self { dir, hosts: Vec::new(), absent: Vec::new(), view, login, programs };
+            Self { dir, hosts: Vec::new(), absent: Vec::new(), view, lineage, login, programs };
         cluster.update(moves).await?;
         Ok(cluster)
     }
@@ -115,6 +120,7 @@ impl Cluster {
         let Some(newest) = all.iter().max_by_key(|it| it.nodes_modified_s) else { return Ok(()) };
         let id = nodes_text::parse(&newest.nodes)?.cluster_id.map(hex::encode);
         views.retain(|view| id.is_none() || view.cluster.is_none() || view.cluster == id);
+        views.retain(|view| !self.is_superseded(view));
         let rank =
             |view: &ClusterView| (view.generation, view.leader.is_some(), view.servers.len());
         self.view = views.into_iter().max_by_key(rank).unwrap_or_default();
@@ -130,9 +136,76 @@ impl Cluster {
         if let Some(source) = source {
             self.dir.learn(source)?;
         }
+        self.lineage.take_if(|lineage| !lineage.is_of(&self.dir.nodes));
+        let joined = self.view.servers.iter().filter(|it| it.has_joined && it.has_leader);
+        for node_id in joined.map(|it| it.node_id).collect::<Vec<_>>() {
+            self.note_joined(node_id);
+        }
         let members = self.view.members.iter().map(|member| member.node_id);
         let hosts = members.filter_map(|id| Some((id, self.view.member(id)?.host.clone())));
         self.dir.set_text(nodes_text::with_hosts(&self.dir.text, &hosts.collect::<Vec<_>>())?)
+    }
+
+    /// Whether this is the view of servers that a recovery or restore has left behind.
+    fn is_superseded(&self, view: &ClusterView) -> bool {
+        let Some(lineage) = &self.lineage else { return false };
+        let is_left_behind = |server: &ServerView| {
+            self.dir.node(server.node_id).is_ok_and(|node| lineage.left_behind.contains(&node.host))
+        };
+        match view.cluster.as_ref() == Some(&lineage.cluster_id) {
+            true => view.generation < lineage.generation,
+            // Otherwise another copy of the directory has restored the cluster since.
+            false => view.servers.iter().all(is_left_behind),
+        }
+    }
+
+    /// Forgets the view if a stopped server has data of a later generation. This reads that data.
+    pub(super) async fn check_stopped_servers(&mut self) {
+        let is_stopped = |host: &&mut Host| host.installation.is_some() && !host.state.is_running;
+        for host in self.hosts.iter_mut().filter(is_stopped) {
+            let is_later = |plan: Plan| {
+                Some(plan.cluster) == self.view.cluster && plan.generation > self.view.generation
+            };
+            if self.view.leader.is_some() && host.ask(Request::Plan).await.is_ok_and(is_later) {
+                self.view = ClusterView::default();
+            }
+        }
+    }
+
+    /// Whether the host's server is from before a recovery or restore.
+    pub(super) fn is_left_behind(&self, host: &Host) -> bool {
+        let Some(installation) = &host.installation else { return false };
+        let own_id = nodes_text::parse(&installation.nodes).ok().and_then(|nodes| nodes.cluster_id);
+        let is_recorded =
+            self.lineage.as_ref().is_some_and(|it| it.left_behind.contains(&host.node.host));
+        let has_old_id = own_id.is_some() && own_id != self.dir.nodes.cluster_id;
+        self.view.server(host.node.node_id).is_none() && (is_recorded || has_old_id)
+    }
+
+    /// The running servers that are left behind. They would mislead users and servers that join.
+    pub(super) fn old_servers(&self) -> Vec<NodeId> {
+        let old =
+            self.hosts.iter().filter(|host| host.state.is_running && self.is_left_behind(host));
+        old.map(|host| host.node.node_id).collect()
+    }
+
+    /// Records that the cluster continues on this server alone.
+    pub(super) fn note_lineage(
+        &mut self,
+        cluster_id: &str,
+        generation: u64,
+        first: NodeId,
+    ) -> Result<(), Failure> {
+        let others = self.dir.nodes.nodes.iter().filter(|node| node.node_id != first);
+        let left_behind = others.map(|node| node.host.clone()).collect();
+        let lineage = Lineage { cluster_id: cluster_id.to_owned(), generation, left_behind };
+        self.lineage.insert(lineage).save(&self.dir.path)
+    }
+
+    pub(super) fn note_joined(&mut self, node_id: NodeId) {
+        if let (Some(lineage), Ok(node)) = (&mut self.lineage, self.dir.node(node_id)) {
+            lineage.left_behind.remove(&node.host);
+        }
     }
 
     /// Whether the cluster has this server, and not only a command's options.
@@ -227,6 +300,7 @@ impl Cluster {
             host.read_installation(&key).await?;
         }
         self.login.save(&self.dir.path)?;
+        self.lineage.iter().try_for_each(|lineage| lineage.save(&self.dir.path))?;
         let known = Known { current: self.installations(), saved: self.dir.saved.servers.clone() };
         self.dir.save(known.all())
     }

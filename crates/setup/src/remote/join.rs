@@ -73,7 +73,11 @@ async fn run(
     let mut proposal = Proposal::default();
     let node = cluster.host(node_id)?.node.clone();
     cluster.check_identities(&mut proposal)?;
-    let is_peer = |host: &Host| host.node.node_id != node_id && host.state.is_running;
+    cluster.check_stopped_servers().await;
+    let old = cluster.old_servers();
+    let is_peer = |Host { node, state, .. }: &Host| {
+        node.node_id != node_id && state.is_running && !old.contains(&node.node_id)
+    };
     let peers = cluster.hosts.iter().filter(|host| is_peer(host));
     let others: Vec<_> = peers.filter_map(|host| host.installation.clone()).collect();
     let member = others.iter().map(|it| it.node_id).find(|id| cluster.view.is_ready(*id));
@@ -92,6 +96,7 @@ async fn run(
     newcomer::check_network(&mut cluster, &new, is_peer, &mut proposal).await?;
 
     let host = &node.host;
+    newcomer::describe_stop(&old, &mut proposal);
     if new[0].announcement(&cluster.view).is_some() {
         let step =
             format!("List {host} as server {node_id}, in the cluster and in each nodes.conf.");
@@ -103,6 +108,7 @@ async fn run(
         return Ok(End::Done);
     }
     cluster.save().await?;
+    newcomer::stop(&mut cluster, &old).await?;
     let with_backups = others.iter().any(|other| other.has_backup_timer);
     newcomer::admit(&mut cluster, &new, member, with_backups).await.map_err(interrupted)?;
     cluster.save().await?;

@@ -23,5 +23,6 @@ pub(super) mod recover;
 pub(super) mod restore;
 mod rolling;
 pub(super) mod set;
+mod survivors;
 pub(super) mod upgrade;
 mod waiting;

@@ -47,6 +47,9 @@ impl Newcomer {
             if !is_answering && host.state.installed_version.as_deref() != Some(VERSION) {
                 checks::program(host, proposal);
             }
+            if !overrides.settings.is_empty() || overrides.store.is_some() {
+                proposal.warnings.push(Self::ignored(&node.host, "--set or --store-file"));
+            }
             return Ok(Self { node, inherited: None });
         }
         cluster.dir.web.check_host(&node.host)?;
@@ -66,6 +69,12 @@ impl Newcomer {
         let data = data(cluster, node_id, &inherited);
         checks::empty(cluster.host(node_id)?, &data, proposal).await?;
         Ok(Self { node, inherited: Some(inherited) })
+    }
+
+    pub(super) fn ignored(host: &str, options: &str) -> String {
+        format!(
+            "{host} is installed and keeps its settings, in spite of {options}: see `rustchat setup set`"
+        )
     }
 
     pub(super) fn step(&self) -> String {
@@ -146,7 +155,12 @@ pub(super) async fn check_network(
 
 pub(super) async fn name_problems(cluster: &Cluster) -> Vec<String> {
     let Some(name) = &cluster.dir.web.name else { return Vec::new() };
-    checks::shared_name(name, &cluster.dir.nodes.nodes).await
+    // A host that cannot be reached may be in DNS or not.
+    let reachable: Vec<_> = cluster.hosts.iter().map(|host| host.node.clone()).collect();
+    let of_all = checks::shared_name(name, &cluster.dir.nodes.nodes).await;
+    let mut problems = checks::shared_name(name, &reachable).await;
+    problems.retain(|problem| of_all.contains(problem));
+    problems
 }
 
 /// Gives the `nodes.conf` of each host the servers and the cluster ID that the directory has.
@@ -158,6 +172,19 @@ pub(super) async fn spread_nodes(cluster: &mut Cluster) -> Result<(), Failure> {
             installation.nodes.clone_from(&text);
             host.execute(Request::ReplaceNodes(text)).await?;
         }
+    }
+    Ok(())
+}
+
+pub(super) fn describe_stop(old: &[NodeId], proposal: &mut Proposal) {
+    let stop =
+        |node_id| format!("Stop server {node_id}, which still runs with the old cluster's data.");
+    proposal.steps.extend(old.iter().map(stop));
+}
+
+pub(super) async fn stop(cluster: &mut Cluster, node_ids: &[NodeId]) -> Result<(), Failure> {
+    for &node_id in node_ids {
+        cluster.host(node_id)?.stop().await?;
     }
     Ok(())
 }
@@ -189,6 +216,7 @@ pub(super) async fn admit(
         }
         host.start(with_backups).await?;
         promote(cluster, node_id, member).await?;
+        cluster.note_joined(node_id);
     }
     for node_id in newcomers.iter().map(|newcomer| newcomer.node.node_id) {
         let is_done = |view: &ClusterView| view.is_ready(node_id) && view.is_settled;

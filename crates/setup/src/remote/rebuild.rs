@@ -115,6 +115,8 @@ pub(super) async fn newcomers(
         let inherited = known.configuration(cluster.dir.node(node_id)?, &overrides, &given);
         all.push(Newcomer::check(cluster, node_id, inherited, &overrides, proposal).await?);
     }
+    let kept = all.iter().filter(|it| it.inherited.is_none() && !args.file.is_empty());
+    proposal.warnings.extend(kept.map(|it| Newcomer::ignored(&it.node.host, "--file")));
     Ok(all)
 }
 

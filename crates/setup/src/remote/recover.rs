@@ -1,38 +1,24 @@
 //! `rustchat setup recover`: continues a cluster that has lost its majority from the servers that
 //! are left, and brings the others back.
 
-use super::checks;
 use super::cluster::Cluster;
 use super::host::Host;
 use super::latest::Known;
 use super::newcomer::{self, Newcomer};
 use super::proposal::{Proposal, interrupted};
 use super::rebuild::{self, Consequences};
+use super::survivors::{Survivors, is_merging};
 use super::waiting::{self, START_TIME};
 use crate::args::RecoverArgs;
 use crate::directory::ClusterDirectory;
 use crate::protocol::{Chunk, ClusterView, Repair, Request, VERSION};
-use rustchat_backup::recovery::choice::{choose, chosen, warnings};
+use rustchat_backup::recovery::choice::{choose, chosen};
 use rustchat_backup::recovery::history;
 use rustchat_backup::recovery::plan::{MergedPlans, Plan, SCHEMA};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::console::output::{print_text, warn};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use serde::Deserialize;
-use std::collections::BTreeSet;
-
-/// The servers with usable data, as far as that is known without stopping them.
-#[derive(Default)]
-struct Survivors {
-    node_ids: BTreeSet<NodeId>,
-    voters: BTreeSet<NodeId>,
-}
-
-impl Survivors {
-    fn are_majority(&self) -> bool {
-        2 * self.voters.intersection(&self.node_ids).count() > self.voters.len()
-    }
-}
 
 pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let dir = ClusterDirectory::find(args.dir.as_deref())?;
@@ -42,31 +28,42 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let mut cluster = Cluster::connect(dir, &args.rebuild.remote, &args.rebuild.host).await?;
     let mut proposal = Proposal::default();
     cluster.check_identities(&mut proposal)?;
-    let is_merging = |host: &Host| matches!(host.state.repair, Some(Repair::Merge { .. }));
+    cluster.check_stopped_servers().await;
     // A recovered server may have been started before it had the other survivors' shards.
     let is_alone = cluster.view.members.iter().filter(|member| member.is_voter).count() == 1;
     let needs_recovery =
         cluster.view.leader.is_none() || (is_alone && cluster.hosts.iter().any(is_merging));
     let survivors = match needs_recovery {
-        true => Some(check_survivors(&mut cluster, args, &mut proposal).await?),
+        true => Some(Survivors::check(&mut cluster, args, &mut proposal).await?),
         false => None,
     };
     let has_data = |node_id: &NodeId| match &survivors {
         Some(survivors) => survivors.node_ids.contains(node_id),
         None => votes(&cluster.view, *node_id),
     };
-    let lost: Vec<_> = cluster
-        .hosts
-        .iter()
-        .map(|host| host.node.node_id)
-        .filter(|id| !has_data(id) && (needs_recovery || cluster.view.member(*id).is_some()))
-        .collect();
+    // After a restore, the servers that were left behind are no members.
+    let belongs = |host: &Host| {
+        needs_recovery
+            || cluster.view.member(host.node.node_id).is_some()
+            || cluster.is_left_behind(host)
+    };
+    let lost = cluster.hosts.iter().filter(|host| !has_data(&host.node.node_id) && belongs(host));
+    let lost: Vec<_> = lost.map(|host| host.node.node_id).collect();
+    let old = cluster.old_servers();
+    let left_behind = cluster.hosts.iter().filter(|host| cluster.is_left_behind(host));
+    let left_behind: Vec<_> = left_behind.map(|host| host.node.node_id).collect();
+    if !args.merge.is_empty() && !survivors.as_ref().is_some_and(Survivors::can_merge) {
+        let advice = "see \"Merge backups\" in docs/admin/recovery.md";
+        let text =
+            format!("--merge works only in a recovery, and this cluster needs none: {advice}");
+        return Err(Failure::text(Kind::Refused, text));
+    }
     let sources = cluster.installations();
     let current: Vec<_> = sources.iter().filter(|it| has_data(&it.node_id)).cloned().collect();
-    if current.is_empty() {
+    let Some(first_voter) = current.first().map(|it| it.node_id) else {
         let text = "the cluster has a leader, but none of its voters can be reached over SSH";
         return Err(Failure::text(Kind::Again, text));
-    }
+    };
     let with_backups = current.iter().any(|it| it.has_backup_timer);
     let known = Known { current, saved: cluster.dir.saved.servers.clone() };
     let new = rebuild::newcomers(&mut cluster, &lost, &known, &args.rebuild, &mut proposal).await?;
@@ -83,6 +80,7 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     }
     rebuild::warn_of_absent(&cluster, &mut proposal);
     newcomer::check_network(&mut cluster, &new, |_| true, &mut proposal).await?;
+    newcomer::describe_stop(&old, &mut proposal);
     proposal.steps.extend(new.iter().map(Newcomer::step));
     proposal.steps.push("Let the other servers join, and wait until they vote.".to_owned());
     proposal.steps.push(rebuild::FINAL_STEP.to_owned());
@@ -90,12 +88,16 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
         return Ok(End::Done);
     }
     cluster.save().await?;
-    if let Some(survivors) = &survivors {
-        restore_quorum(&mut cluster, survivors, args).await?;
-    }
-    let all = bring_back(&mut cluster, new, with_backups).await.map_err(interrupted)?;
+    newcomer::stop(&mut cluster, &old).await?;
+    let voter = match &survivors {
+        Some(survivors) => restore_quorum(&mut cluster, survivors, args).await?,
+        None => first_voter,
+    };
+    let all = bring_back(&mut cluster, voter, new, &left_behind, with_backups)
+        .await
+        .map_err(interrupted)?;
     let end = rebuild::finish(&mut cluster, &all, Vec::new()).await.map_err(interrupted)?;
-    if survivors.is_some_and(|survivors| !survivors.are_majority()) {
+    if survivors.as_ref().is_some_and(Survivors::can_merge) {
         warn(rebuild::ACCESS_REMINDER);
     }
     Ok(end)
@@ -110,109 +112,12 @@ fn is_complete(cluster: &Cluster) -> bool {
     cluster.hosts.iter().all(|host| cluster.view.has_usable_gateways(host.node.node_id))
 }
 
-fn listed<'a>(node_ids: impl IntoIterator<Item = &'a NodeId>) -> String {
-    let all: Vec<_> = node_ids.into_iter().map(ToString::to_string).collect();
-    format!("{} {}", if all.len() == 1 { "server" } else { "servers" }, all.join(", "))
-}
-
-/// Finds the survivors, and tells the administrator what may be lost.
-async fn check_survivors(
-    cluster: &mut Cluster,
-    args: &RecoverArgs,
-    proposal: &mut Proposal,
-) -> Result<Survivors, Failure> {
-    let mut survivors = Survivors::default();
-    let mut newest = None;
-    for host in cluster.hosts.iter_mut().filter(|host| host.installation.is_some()) {
-        let node_id = host.node.node_id;
-        let (generation, voters) =
-            match cluster.view.server(node_id).filter(|_| host.state.is_running) {
-                Some(server) => (cluster.view.generation, server.voters.clone()),
-                None if host.state.is_running => (0, Vec::new()),
-                None => match host.ask::<Plan>(Request::Plan).await {
-                    Ok(plan) => (
-                        plan.generation,
-                        plan.voters.iter().flatten().map(|id| id.node_id()).collect(),
-                    ),
-                    Err(why) => {
-                        proposal.warnings.push(format!("no usable data on {why}"));
-                        continue;
-                    }
-                },
-            };
-        if voters.is_empty() {
-            continue;
-        }
-        survivors.node_ids.insert(node_id);
-        if Some(generation) > newest {
-            newest = Some(generation);
-            survivors.voters = voters.into_iter().collect();
-        }
-    }
-    if survivors.node_ids.is_empty() {
-        let reasons = cluster.absent.iter().map(|(_, why)| why.to_string());
-        proposal.refusals.extend(reasons.chain(proposal.warnings.drain(..)));
-        let advice = "restore a backup with `rustchat setup restore FILE`";
-        proposal.refusals.push(format!("no server that can be reached has data: {advice}"));
-    }
-    proposal.check()?;
-    describe(cluster, &survivors, args, proposal).await?;
-    Ok(survivors)
-}
-
-async fn describe(
-    cluster: &Cluster,
-    survivors: &Survivors,
-    args: &RecoverArgs,
-    proposal: &mut Proposal,
-) -> Result<(), Failure> {
-    let left = listed(&survivors.node_ids);
-    if survivors.are_majority() {
-        let answering = survivors.voters.iter().filter(|id| cluster.view.server(**id).is_some());
-        if cluster.view.leader.is_none() && 2 * answering.count() > survivors.voters.len() {
-            proposal.refusals.push(format!(
-                "a majority runs and has its data, so no recovery is needed: check the network \
-                 between the servers, and see docs/admin/outage.md\n{}",
-                cluster.view.table
-            ));
-        }
-        proposal.steps.push(format!("Start {left}. A majority has its data, so nothing is lost."));
-        return Ok(());
-    }
-    let from_here = rebuild::view_from_here(cluster).await?;
-    if from_here.leader.is_some() && from_here.generation >= cluster.view.generation {
-        proposal.refusals.push(format!(
-            "the other servers still have a leader, and a recovery would split the cluster: repair \
-             the network or stop them\n{}",
-            from_here.table
-        ));
-    }
-    proposal.warnings.push(format!(
-        "you lose every message and change that only {} had. That can include messages shown as \
-         sent, and revoked access. If one of those disks can still be read, bring it back instead",
-        listed(survivors.voters.difference(&survivors.node_ids))
-    ));
-    for host in cluster.hosts.iter().filter(|host| survivors.node_ids.contains(&host.node.node_id))
-    {
-        if host.state.installed_version.as_deref() != Some(VERSION) {
-            checks::program(host, proposal);
-            proposal.warnings.push(format!("this also upgrades the cluster to {VERSION}"));
-        }
-    }
-    proposal
-        .steps
-        .push(format!("Stop {left}, keep a copy of the newest data, and continue from it."));
-    let merge = |file: &std::path::PathBuf| format!("Add missing history from {}.", file.display());
-    proposal.steps.extend(args.merge.iter().map(merge));
-    Ok(())
-}
-
-/// Ends with a leader.
+/// Ends with a leader. Returns the server with the newest data.
 async fn restore_quorum(
     cluster: &mut Cluster,
     survivors: &Survivors,
     args: &RecoverArgs,
-) -> Result<(), Failure> {
+) -> Result<NodeId, Failure> {
     let plans = match stop_and_compare(cluster, survivors, args).await {
         Ok(plans) => plans,
         Err(why) => return Err(Failure::text(why.kind, format!("{why}\nNo data was changed."))),
@@ -222,9 +127,6 @@ async fn restore_quorum(
     let best_id = best.node_id()?;
     let recover = async {
         if !choice.majority {
-            warnings(&plans, best, &choice)
-                .iter()
-                .for_each(|text| warn(&format!("warning: {text}")));
             let donors = history::donors(&plans, best).into_iter().map(Plan::node_id);
             let repair = Repair::Merge { donors: donors.collect::<Result<_, _>>()? };
             let host = cluster.host(best_id)?;
@@ -238,7 +140,13 @@ async fn restore_quorum(
             let request = Request::Recover { plans: merged, cluster: best.cluster.clone() };
             host.ask::<Consequences>(request).await?.print();
         }
-        if !choice.majority || best.voters.iter().flatten().all(|id| *id == best.raft_id) {
+        let generation = best.generation + u64::from(!choice.majority);
+        let is_alone =
+            !choice.majority || best.voters.iter().flatten().all(|id| *id == best.raft_id);
+        if is_alone && generation > 1 {
+            cluster.note_lineage(&best.cluster, generation, best_id)?;
+        }
+        if is_alone {
             merge(cluster, best_id, args).await?;
         }
         newcomer::spread_nodes(cluster).await?;
@@ -254,7 +162,7 @@ async fn restore_quorum(
         let hosts = cluster.front(|host| host.state.is_running);
         waiting::until(hosts, "all are started", START_TIME, &answer).await.map(drop)
     };
-    recover.await.map_err(interrupted)
+    recover.await.map(|()| best_id).map_err(interrupted)
 }
 
 /// Returns the plans of the survivors. If they show a loss that the administrator has not
@@ -357,7 +265,8 @@ async fn merge(cluster: &mut Cluster, best: NodeId, args: &RecoverArgs) -> Resul
             host.ask(Request::Consume(vec!["merge".into()])).await?;
         let text = format!("{missing} messages and {missing_files} files are still missing");
         if missing + missing_files > 0 && !args.rebuild.partial_ok {
-            let advice = "name a newer backup with --merge FILE, or give them up with --partial-ok";
+            let advice =
+                "name a newer backup with --merge FILE, or give them up for good with --partial-ok";
             return Err(Failure::text(Kind::Refused, format!("{text}: {advice}")));
         } else if missing + missing_files > 0 {
             warn(&format!("warning: {text}"));
@@ -369,14 +278,19 @@ async fn merge(cluster: &mut Cluster, best: NodeId, args: &RecoverArgs) -> Resul
 /// Lets every member join that does not vote. Returns the IDs of all servers that run.
 async fn bring_back(
     cluster: &mut Cluster,
+    member: NodeId,
     mut planned: Vec<Newcomer>,
+    left_behind: &[NodeId],
     with_backups: bool,
 ) -> Result<Vec<NodeId>, Failure> {
-    let (member, view) = find_voter(cluster).await?;
+    let view = cluster.host(member)?.survey().await?;
+    if !votes(&view, member) {
+        return Err(Failure::text(Kind::Again, "the cluster has lost its leader again"));
+    }
     let mut all = Vec::new();
     let mut newcomers = Vec::new();
     for Host { node, .. } in &cluster.hosts {
-        if view.member(node.node_id).is_none() {
+        if view.member(node.node_id).is_none() && !left_behind.contains(&node.node_id) {
             warn(&format!("{} is skipped: server {} is no member", node.host, node.node_id));
             continue;
         }
@@ -386,19 +300,10 @@ async fn bring_back(
         }
         match planned.iter().position(|it| it.node.node_id == node.node_id) {
             Some(index) => newcomers.push(planned.swap_remove(index)),
+            // A survivor that the recovery has left behind.
             None => newcomers.push(Newcomer { node: node.clone(), inherited: None }),
         }
     }
     newcomer::admit(cluster, &newcomers, member, with_backups).await?;
     Ok(all)
-}
-
-async fn find_voter(cluster: &mut Cluster) -> Result<(NodeId, ClusterView), Failure> {
-    for host in cluster.hosts.iter_mut().filter(|host| host.state.is_running) {
-        let view = host.survey().await?;
-        if view.leader.is_some() && votes(&view, host.node.node_id) {
-            return Ok((host.node.node_id, view));
-        }
-    }
-    Err(Failure::text(Kind::Again, "the cluster has lost its leader again"))
 }

@@ -83,6 +83,7 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
             None => restore(&mut cluster, &new[0], &backup, progress.is_some(), args).await?,
         };
         cluster.dir.set_text(nodes_text::with_cluster_id(&cluster.dir.text, &id)?)?;
+        cluster.note_lineage(&id, 1, first)?;
         cluster.save().await?;
         newcomer::spread_nodes(&mut cluster).await?;
         rebuild::start_first(cluster.host(first)?, with_backups).await?;

@@ -111,6 +111,23 @@ impl Edit {
         Ok(edit)
     }
 
+    /// For a server that may not have read its file: a value may be there, and not be in force.
+    pub(super) fn activate_unchanged(&mut self, wish: &Wish) {
+        let keys = wish.settings.keys().map(String::as_str).chain(wish.web.push.map(|_| "push"));
+        let keys = keys.chain(wish.web.certificate.map(|_| "web"));
+        for setting in
+            keys.filter(|key| !self.changed_keys.contains(*key)).filter_map(settings::declaration)
+        {
+            if setting.applies != Applies::NextBackup {
+                self.lines.push(format!(
+                    "{}: in the file already, but perhaps not in force",
+                    setting.key
+                ));
+                self.change.effect = self.change.effect.and(Effect::of(setting.applies));
+            }
+        }
+    }
+
     /// Warns of changes that leave the servers healthy, but take a protection away.
     pub(super) fn risks(&self) -> Vec<String> {
         let value = |key: &str| self.after.settings.get(key);

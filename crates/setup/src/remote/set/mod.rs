@@ -60,7 +60,11 @@ pub(crate) async fn run(args: &SetArgs) -> Outcome {
         let Some(installation) = &host.installation else { continue };
         let nodes = crate::nodes_text::parse(&installation.nodes)?;
         let version = host.state.installed_version.as_deref().unwrap_or(VERSION);
-        edits.insert(installation.node_id, Edit::of(installation, version, &nodes, &wish)?);
+        let mut edit = Edit::of(installation, version, &nodes, &wish)?;
+        if host.state.has_newer_settings {
+            edit.activate_unchanged(&wish);
+        }
+        edits.insert(installation.node_id, edit);
     }
     print_differences(&cluster, &edits)?;
     proposal
@@ -225,8 +229,18 @@ async fn check(
         let advice = "finish `rustchat setup upgrade` first";
         proposal.refusals.push(about(&format!("a restart would change its version: {advice}")));
     }
-    let Validation { errors, warnings } =
-        host.ask(Request::ValidateChange(edit.change.clone())).await?;
+    let validation: Validation = host.ask(Request::ValidateChange(edit.change.clone())).await?;
+    // With ACME, a missing certificate is ordered after the restart.
+    let is_ordered = Certificate::of(&edit.after.settings) == Certificate::Acme;
+    if validation.has_unusable_gateway()
+        && !is_ordered
+        && view.has_usable_gateways(host.node.node_id)
+    {
+        proposal
+            .failed_checks
+            .push(about(&"a gateway would be unusable: see the warnings".to_owned()));
+    }
+    let Validation { errors, warnings, .. } = validation;
     proposal.refusals.extend(errors.iter().map(about));
     proposal.warnings.extend(warnings.iter().map(about));
     if edit.changed_keys.contains("data") {
