@@ -214,7 +214,7 @@ old_servers_come_back() {
 old_servers_outlive_a_restore() {
     local port
     step "a restore without two hosts, which keep running"
-    backup_is_encrypted chat1
+    backup_is_encrypted chat1 3
     for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
     refused 'still to do: server 3 is down' in_west rustchat setup restore ../nightly --move-aside --yes
     for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done

@@ -1,6 +1,6 @@
 //! The configuration of installed servers, from which lost servers are rebuilt.
 //!
-//! The cluster directory and encrypted nightly backups store a [`Snapshot`] as JSON, so later
+//! The cluster directory and encrypted nightly backups store a `Snapshot` as JSON, so later
 //! versions must be able to read these types.
 
 use crate::files::{

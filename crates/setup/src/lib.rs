@@ -1,5 +1,8 @@
-//! `rustchat setup`: creates everything that a new cluster needs, as one archive for each server,
-//! makes the archive of a further server, and installs an archive. [`remote`] does all of it over SSH.
+//! `rustchat setup`: creates a cluster as one archive for each server, or installs, changes and
+//! repairs it over SSH.
+//!
+//! Start at [`run`]. The code in `remote` runs on the administrator's machine, and sends the requests
+//! in `protocol` to the `agent` on each host.
 
 mod add;
 mod agent;

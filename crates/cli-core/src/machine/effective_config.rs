@@ -82,7 +82,8 @@ impl Effective {
         settings.rows()
     }
 
-    /// See [`Server::compare`].
+    /// Returns a warning if the store is not the one that this server last ran with. Fails if that
+    /// was a database, and nothing names a store now.
     pub fn compare_store(&self) -> Result<Option<String>, Failure> {
         let server = Server {
             cluster: &self.nodes.cluster,
