@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The parts `changes`, `disasters` and `returns` of tests/packages/first-day, which sources this file.
+# The parts changes, disasters, returns and shards of tests/packages/first-day, which sources this file.
 # They run the manual's commands for settings, backup copies, a lost laptop, recovery and restore.
 # shellcheck disable=SC2016,SC2154 # the machines' shells expand their commands; first-day has the variables
 
@@ -238,4 +238,29 @@ part_disasters() {
     backups_leave_the_hosts
     majority_is_lost
     hosts_are_lost
+}
+
+count_messages() {
+    in_west 'rm -f counted; rustchat backup create --out counted --json' | jq -c '[.partial, .incomplete_slots, .counts.messages]'
+}
+
+part_shards() {
+    local room before
+    start_with_team
+    step "four servers share the history, and two of them are lost"
+    servers+=(chat4)
+    hosts share "${servers[@]}"
+    quietly in_west rustchat setup add --host chat4.example --ssh --yes
+    quietly in_west rustchat setup set copies=2 --yes
+    for room in r{1..12}; do quietly in_west rustchat rooms add "$room" --default; done
+    for room in r{1..12}; do seq 20 | quietly as_user chat --send "'#$room'" --within 1m; done
+    quietly in_west rustchat status --wait settled
+    backup_is_encrypted chat1 14
+    before=$(count_messages)
+    hosts empty chat1 chat2
+    soon refused 'shards of the history were only on the lost servers' in_west rustchat setup recover --yes
+    quietly in_west rustchat setup recover --merge ../nightly --yes
+    grep -q 'sending its part of the history' "$output"
+    all_are_healthy_voters
+    same "$(count_messages)" "$before"
 }

@@ -52,11 +52,11 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let old = cluster.old_servers();
     let left_behind = cluster.hosts.iter().filter(|host| cluster.is_left_behind(host));
     let left_behind: Vec<_> = left_behind.map(|host| host.node.node_id).collect();
+    // This is no error, since an interrupted run may have merged the backups already.
     if !args.merge.is_empty() && !survivors.as_ref().is_some_and(Survivors::can_merge) {
-        let advice = "see \"Merge backups\" in docs/admin/recovery.md";
-        let text =
-            format!("--merge works only in a recovery, and this cluster needs none: {advice}");
-        return Err(Failure::text(Kind::Refused, text));
+        let text = "--merge has no effect, because the cluster has a majority. If `rustchat status` \
+                    reports lost history, see \"Merge backups\" in docs/admin/recovery.md";
+        proposal.warnings.push(text.to_owned());
     }
     let sources = cluster.installations();
     let current: Vec<_> = sources.iter().filter(|it| has_data(&it.node_id)).cloned().collect();
@@ -68,6 +68,7 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let known = Known { current, saved: cluster.dir.saved.servers.clone() };
     let new = rebuild::newcomers(&mut cluster, &lost, &known, &args.rebuild, &mut proposal).await?;
     if !needs_recovery && new.is_empty() && cluster.absent.is_empty() && is_complete(&cluster) {
+        proposal.print_warnings();
         return print_text(&format!("{}\nNothing to do: all servers vote.", cluster.view.table));
     }
     for Newcomer { node, .. } in &new {

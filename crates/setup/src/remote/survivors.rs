@@ -78,7 +78,7 @@ impl Survivors {
             false => survivors.describe_recovery(cluster, args, proposal).await?,
         }
         let merge = |file: &PathBuf| format!("Add missing history from {}.", file.display());
-        proposal.steps.extend(args.merge.iter().map(merge));
+        proposal.steps.extend(args.merge.iter().filter(|_| survivors.can_merge()).map(merge));
         Ok(survivors)
     }
 
