@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The part `ordinary` of tests/packages/first-day, which has the helpers and sets the variables.
+# The part `ordinary` of tests/packages/first-day, which has the functions and sets the variables.
 # shellcheck disable=SC2016,SC2154 # the machines' shells expand their commands
 
 # install_on MACHINE: needrestart as Ubuntu configures it, and the C shells.

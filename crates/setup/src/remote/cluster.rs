@@ -103,8 +103,7 @@ impl Cluster {
             };
             match connect.await {
                 Ok(host) => self.hosts.push(host),
-                Err(why) if why.kind == Kind::Again => self.absent.push((node.clone(), why)),
-                Err(why) => return Err(why),
+                Err(why) => self.absent.push((node.clone(), why)),
             }
         }
         Ok(has_tried)
@@ -228,7 +227,9 @@ impl Cluster {
         self.dir.node(node_id)?;
         let why = self.absent.iter().find(|(node, _)| node.node_id == node_id);
         self.hosts.iter_mut().find(|host| host.node.node_id == node_id).ok_or_else(|| {
-            Failure::text(Kind::Again, why.map(|(_, why)| why.to_string()).unwrap_or_default())
+            why.map_or(Failure::text(Kind::Bug, "no such host"), |(_, why)| {
+                Failure::text(why.kind, why)
+            })
         })
     }
 
@@ -270,8 +271,12 @@ impl Cluster {
         proposal.check().map(|()| selected)
     }
 
-    /// Rejects hosts that have another server.
+    /// Rejects hosts that have another server. A host that answers and cannot be used, for example
+    /// because of a password, must not count as lost either.
     pub(super) fn check_identities(&self, proposal: &mut Proposal) -> Result<(), Failure> {
+        if let Some((_, why)) = self.absent.iter().find(|(_, why)| why.kind != Kind::Again) {
+            return Err(Failure::text(why.kind, why));
+        }
         let key = self.dir.cluster_key()?;
         self.hosts.iter().for_each(|host| checks::identity(host, Some(&key), proposal));
         proposal.check()
