@@ -87,7 +87,7 @@ laptop_is_lost() {
     quietly in_west rustchat setup upgrade --yes
     hosts admin 'cp rustchat-west/backup.key lost; rm -r rustchat-west; mv lost rustchat-west'
     quietly in_west rustchat setup connect chat2.example
-    grep -q 'Run admin commands in \.' "$output"
+    grep -qx 'Run admin commands in /home/admin/rustchat-west\.' "$output"
 }
 
 part_changes() {
