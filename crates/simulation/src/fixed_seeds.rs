@@ -79,7 +79,7 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] = &[
     seed("core_flood", "floods", 1).faults(&[Flood]),
     seed("core_lossy_server", "lossy-server", 62).faults(&[PacketLoss]),
     // Its move rate lets a removal finish within a round.
-    seed("migration", "general", 79).features(&[Files]).faults(&[Migration]),
+    seed("migration", "general", 81).features(&[Files]).faults(&[Migration]),
     seed("lost_disk", "general", 102).features(&[Push]).faults(&[LoseDisk]),
     seed("core_recovery", "general", 923).features(&[PasswordLinks]).faults(&[Recover, Outage]),
     seed("elections_of_five", "elections", 10),

@@ -105,7 +105,13 @@ impl Conversation {
                 room.members().any(|stay| stay.person == writer && stay.joined < it.seq);
             Some((writer, is_direct && has_stayed && !room.is_copy))
         };
-        earlier.filter_map(follower).collect()
+        // A restore may have undone the root. Its ID still names its writer, who is among those that
+        // a direct answer has notified.
+        let is_root_undone = self.find(thread).is_none();
+        let answers = earlier.clone().filter(|it| is_root_undone && it.refers_to == Some(thread));
+        let notified = answers.flat_map(|it| self.mentions.iter().filter(move |of| of.0 == it.seq));
+        let of_root = notified.filter(|it| Some(it.1) != reply.sender).map(|it| (it.1, false));
+        earlier.filter_map(follower).chain(of_root).collect()
     }
 
     /// Lets the invitee of a note read from the seq `from` on. That is the note, or a recent mention
