@@ -169,6 +169,33 @@ fn namesakes_and_renamed_people_keep_their_own_accounts(stores: Stores) {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_match_by_the_user_name_alone_is_reported_and_the_advice_undoes_it() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    run(&cluster, "user add jsmith");
+    let list = "Name,Email\nJane Smith,jsmith@example.net\n";
+    fs::write(cluster.home().join("staff.csv"), list).unwrap();
+    let dry_run = format!("{NIGHTLY} --dry-run");
+    assert_eq!(run(&cluster, &dry_run)["unverified"], json!(["jsmith"]));
+    let warning = remarks(&cluster, &dry_run);
+    for text in [&warning, &remarks(&cluster, NIGHTLY)] {
+        assert!(text.contains("  jsmith: line 2 (\"Jane Smith\")\n"), "{text}");
+    }
+    assert_eq!(run(&cluster, NIGHTLY)["unverified"], json!([]));
+
+    let advice = warning.lines().find(|line| line.contains("another person's")).unwrap();
+    for command in advice.split('`').filter_map(|part| part.strip_prefix("rustchat ")) {
+        run(&cluster, &command.replace("NAME", "jsmith"));
+    }
+    let result = run(&cluster, NIGHTLY);
+    assert_eq!(result["users"][0]["user"], "jsmith");
+    let users = cluster.done(&words("user list"));
+    let old = users.lines().find(|line| line.starts_with("jsmith.old")).unwrap();
+    assert!(old.contains("disabled"), "{users}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn the_advised_rename_separates_namesakes_and_the_byte_order_mark_is_opt_in() {
     let cluster = Cluster::start(1);
     cluster.newest_format();

@@ -46,6 +46,15 @@ impl Entry {
         own.iter().all(|word| other.contains(word)) || other.iter().all(|word| own.contains(word))
     }
 
+    /// Whether the full names agree in more than one word. A single word proves nothing, since all
+    /// namesakes of `jsmith` are called Smith.
+    pub(super) fn is_corroborated_by_full_name(&self, user: &UserEntry) -> bool {
+        let has_several_words = |full_name: &str| name_words(full_name).len() > 1;
+        has_several_words(&self.full_name)
+            && has_several_words(&user.full_name)
+            && self.has_full_name_of(user)
+    }
+
     /// A surname may change, but another given name means another person.
     pub(super) fn has_other_given_name(&self, user: &UserEntry) -> bool {
         let is_same = self.identity.has_given_name_of(user).unwrap_or_else(|| {

@@ -34,7 +34,7 @@ mod v0_3;
 mod words;
 mod workbook;
 
-pub use matching::Matches;
+pub use matching::{Matches, Unverified};
 pub use sheet::{Origin, Sheet};
 pub use unreadable::Unreadable;
 pub use upgrade::Upgrade;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub struct Matches {
-    /// What the list says about each account that it has.
+    /// The status that the list gives each account that it has.
     pub(super) listings: BTreeMap<String, Listing>,
     /// Accounts with the name of an active row that may belong to a bot or to somebody else.
     pub(super) ambiguous: BTreeSet<String>,
@@ -19,15 +19,26 @@ pub struct Matches {
     pub(super) listed_as: BTreeMap<String, String>,
     /// The accounts whose stored identities are missing or out of date.
     pub identities: Vec<NewIdentity>,
-    /// Those of them that had none.
+    /// Those of them that had none, and are not unverified.
     pub adopted: Vec<String>,
+    /// Those of them that have only the user name in common with their rows.
+    pub unverified: Vec<Unverified>,
     /// Whether a row is so wrong that it may be anybody's.
     pub has_unreadable_row: bool,
 }
 
+/// An account that gets the identity of a row, although the row may be a namesake's.
+pub struct Unverified {
+    pub account: String,
+    pub line: u64,
+    /// The full name in the row.
+    pub full_name: String,
+}
+
 impl Matches {
-    /// Afterwards, a row has the name of an account only if it is that person's or a bot's.
-    /// `is_repeated` is true if the list is expected to have existing users.
+    /// Matches and renames the sheet's rows. Afterwards, a row has the name of an account only if it
+    /// is that person's or a bot's. `is_repeated` is true if the list is expected to have existing
+    /// users.
     pub fn find(sheet: &mut Sheet, users: &[UserEntry], is_repeated: bool) -> Self {
         // The rules for lists of 0.3.0 may have solved a problem.
         let lines: BTreeSet<_> = sheet.problems.iter().map(|(line, _)| *line).collect();
@@ -59,7 +70,7 @@ impl Matches {
     }
 }
 
-/// The entries of `rows` come first, in the same order.
+/// Makes an entry of every row. Those of `rows` come first, in the same order.
 fn entries(rows: &[UserRow], sheet: &Sheet, rejected: Vec<Entry>) -> Vec<Entry> {
     let active = rows.iter().map(|row| Entry {
         line: row.line,
@@ -122,7 +133,7 @@ struct Matcher<'a> {
 }
 
 impl Matcher<'_> {
-    /// Notes what the list says about an account.
+    /// Records the account's status in the list, and its identity if the row is surely its owner's.
     fn compare(&mut self, user: &UserEntry) {
         let Some(mut listing) = self.owners.listing(user) else { return };
         let claimants = self.owners.claimants(user).iter().copied();
@@ -130,32 +141,52 @@ impl Matcher<'_> {
             return;
         };
         let entry = &self.entries[index];
-        if self.owners.claim(index).is_some_and(|claim| claim.is_sure) {
-            self.store(entry, user);
+        if let Some(claim) = self.owners.claim(index).filter(|claim| claim.is_sure) {
+            self.bind(entry, claim);
         } else if listing != Listing::Inactive {
-            // An inactive row disables the account whoever it means, so it needs no decision.
+            // An inactive row needs no decision: if it is a namesake's, the account is missing from
+            // the list, and is disabled as well.
             if listing == Listing::Other {
                 self.sheet.problems.push((entry.line, unsure(user)));
             }
             listing = Listing::Rejected;
             self.matches.ambiguous.insert(user.name.clone());
         }
-        if let Some(name) = entry.name.as_ref().filter(|_| !entry.has_name_of(user)) {
+        if let Some(name) = &entry.name
+            && !entry.has_name_of(user)
+        {
             self.matches.listed_as.insert(user.name.clone(), name.to_string());
         }
         self.matches.listings.insert(user.name.clone(), listing);
     }
 
-    fn store(&mut self, entry: &Entry, user: &UserEntry) {
+    /// Gives the row's identity to the account that it claims.
+    fn bind(&mut self, entry: &Entry, claim: Claim<'_>) {
+        let user = claim.account;
+        let is_owner = entry.listing != Listing::Rejected && !self.is_new_user(claim);
         let identity = entry.identity.digests(&user.name, stored(user));
-        if user.identity.is_none() || entry.listing == Listing::Rejected || identity == stored(user)
-        {
+        if !is_owner || user.identity.is_none() || identity == stored(user) {
             return;
         }
-        if stored(user).is_empty() {
+        let is_verified = !claim.is_by_name
+            || entry.identity.is_confirmed
+            || entry.is_corroborated_by_full_name(user);
+        if !is_verified {
+            self.matches.unverified.push(Unverified {
+                account: user.name.clone(),
+                line: entry.line,
+                full_name: entry.full_name.clone(),
+            });
+        } else if stored(user).is_empty() {
             self.matches.adopted.push(user.name.clone());
         }
         self.matches.identities.push(NewIdentity { name: user.name.clone(), identity });
+    }
+
+    /// In a list of new users, a name alone matches no account: a current name is an error, and a
+    /// former name is free.
+    const fn is_new_user(&self, claim: Claim<'_>) -> bool {
+        claim.is_by_name && !self.is_repeated
     }
 
     /// Returns an active row to the sheet under its final name, or reports its problem. A namesake
@@ -189,9 +220,8 @@ impl Matcher<'_> {
     }
 
     fn name_of_owner(&mut self, row: &UserRow, claim: Claim<'_>) -> Result<UserName, Problem> {
-        let Claim { account, is_sure, is_by_name } = claim;
-        // In a list of new users, a former name is free.
-        if is_by_name && !self.is_repeated {
+        let Claim { account, is_sure, .. } = claim;
+        if self.is_new_user(claim) {
             return Ok(row.name.clone());
         }
         if !is_sure {

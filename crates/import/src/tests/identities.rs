@@ -10,11 +10,14 @@ const JOHN: &str = "name,email\nJohn Smith,jsmith@example.org\n";
 struct Accounts {
     users: Vec<UserEntry>,
     stores_identities: bool,
+    /// The accounts that the last import has matched by their user names alone.
+    unverified: Vec<String>,
 }
 
 impl Accounts {
     fn of(list: &str) -> Self {
-        let mut accounts = Self { users: Vec::new(), stores_identities: true };
+        let mut accounts =
+            Self { users: Vec::new(), stores_identities: true, unverified: Vec::new() };
         accounts.import(list, &[]);
         accounts
     }
@@ -23,7 +26,7 @@ impl Accounts {
     fn released(list: &str, is_upgraded: bool) -> Self {
         let mut users = Self::of(list).users;
         users.iter_mut().for_each(|user| user.identity = is_upgraded.then(Vec::new));
-        Self { users, stores_identities: is_upgraded }
+        Self { users, stores_identities: is_upgraded, unverified: Vec::new() }
     }
 
     fn user(&mut self, name: &str) -> &mut UserEntry {
@@ -37,6 +40,7 @@ impl Accounts {
         let mut sheet =
             upgrade.reconcile(read_with(list, options), list.as_bytes(), &args).unwrap();
         let matches = Matches::find(&mut sheet, &self.users, true);
+        self.unverified = matches.unverified.iter().map(|it| it.account.clone()).collect();
         if matches.has_unreadable_row {
             return "rejected".to_owned();
         }
@@ -178,6 +182,45 @@ fn an_account_without_an_identity_is_adopted_only_by_its_owner() {
     let mut accounts = Accounts::released(ann, true);
     accounts.user("ann.lee").full_name = "Annie".to_owned();
     assert_eq!(accounts.import(ann, &[]), "");
+}
+
+#[test]
+fn an_identity_that_is_bound_by_the_user_name_alone_is_reported_once() {
+    let jane = "name,email\nJane Smith,jsmith@example.net\n";
+    for (full_name, list, options, is_reported) in [
+        ("", jane, &[][..], true),
+        ("Smith", jane, &[], true),
+        ("John Smith", "email\njsmith@example.net\n", &[], true),
+        ("John Smith", "user,employee id\njsmith,17\n", &[], true),
+        ("John Smith", "user,full name\njsmith,Bo Wu\n", &[], true),
+        ("John Smith", jane, &["--rename=jsmith@example.net=jsmith"], true),
+        ("", jane, &["--same-person=jsmith@example.net"], false),
+        ("Smith, John (SRE)", JOHN, &[], false),
+        ("", "user\njsmith\n", &[], false),
+    ] {
+        let mut accounts = Accounts::released(JOHN, true);
+        accounts.user("jsmith").full_name = full_name.to_owned();
+        assert_eq!(accounts.import(list, options), "", "{full_name}: {list}");
+        assert_eq!(accounts.unverified == ["jsmith"], is_reported, "{full_name}: {list}");
+        accounts.import(list, options);
+        assert!(accounts.unverified.is_empty(), "{full_name}: {list}");
+    }
+
+    // The stored ID says nothing about a list that has only addresses.
+    let mut accounts = Accounts::of("user,employee id\njsmith,17\n");
+    accounts.import(jane, &[]);
+    assert_eq!(accounts.unverified, ["jsmith"]);
+}
+
+#[test]
+fn a_new_user_with_a_former_name_leaves_the_renamed_account_alone() {
+    let mut users = Accounts::released(JOHN, true).users;
+    users[0].name = "john".to_owned();
+    users[0].former_names = vec!["jsmith".to_owned()];
+    let mut sheet = read_with("jsmith@example.net\n", &[]).unwrap();
+    let matches = Matches::find(&mut sheet, &users, false);
+    assert_eq!(sheet.rows[0].name.as_str(), "jsmith");
+    assert!(matches.identities.is_empty());
 }
 
 #[test]

@@ -9,11 +9,27 @@ use rustchat_chat::name::UserName;
 use rustchat_cli_core::connection::api::ask;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::Failure;
-use rustchat_import::Matches;
+use rustchat_import::{Matches, Unverified};
 
 /// A user's JSON, with its keys, quotes and commas.
 const USER_BYTES: usize =
     UserName::MAX + limits::IDENTITY_DIGESTS * (limits::IDENTITY_DIGEST_BYTES + 3) + 32;
+
+/// Names every account that a namesake may take over, since later imports cannot tell.
+pub(super) fn report_unverified(matches: &Matches) {
+    if matches.unverified.is_empty() {
+        return;
+    }
+    warn("warning: only the user name links these accounts to their rows. Check each of them:");
+    for Unverified { account, line, full_name } in &matches.unverified {
+        let person = if full_name.is_empty() { String::new() } else { format!(" ({full_name:?})") };
+        warn(&format!("  {account}: line {line}{person}"));
+    }
+    warn(
+        "if a row is another person's, run `rustchat user disable NAME` and `rustchat user rename \
+         NAME NAME.old`, then import the list again",
+    );
+}
 
 pub(super) async fn store(
     args: &ImportArgs,

@@ -62,6 +62,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     if args.disable_missing || args.skip_existing {
         leavers::report_renamed(&plan);
     }
+    identities::report_unverified(&matches);
     let (mut rows, validated) = new_rows(args, &mut sheet, &present).await?;
     if !sheet.problems.is_empty() {
         let result = if !args.disable_missing {
@@ -76,6 +77,8 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     settle_passwords(args, &mut rows)?;
     let mut handout = handout(args, &rows);
     report_skipped(&sheet.skipped, &mut handout);
+    let unverified = matches.unverified.iter().map(|it| it.account.as_str());
+    handout.fields.insert("unverified".to_owned(), unverified.collect());
     let mut cluster = None;
     if !rows.is_empty() {
         handout.check_file()?;
@@ -102,8 +105,10 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
         return handout.print_plan(&format!("{who} ready to be added; nothing was changed"));
     }
     let mut users = make_secrets(&rows, &target, &mut handout)?;
-    for (user, row) in users.iter_mut().zip(&rows).filter(|_| stores_identities) {
-        user.identity = row.identity.digests(&user.name, &[]);
+    if stores_identities {
+        for (user, row) in users.iter_mut().zip(&rows) {
+            user.identity = row.identity.digests(&user.name, &[]);
+        }
     }
     handout.prepare()?;
     for (index, batch) in users.chunks(limits::ADDED_USERS).enumerate() {
