@@ -1,4 +1,4 @@
-//! What the nightly backup job tells the server on its machine.
+//! The reports of the nightly backup job to the server on its machine.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -7,7 +7,18 @@ use std::fmt;
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub struct JobReport {
     pub encryption: Option<Encryption>,
+    pub copy_setting: Option<CopySetting>,
     pub copy: Option<CopyState>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CopySetting {
+    On,
+    /// The administrator has turned copying off.
+    Off,
+    /// The job was given no command. This counts as a failed copy if it had one before.
+    Unset,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -30,14 +41,13 @@ pub enum CopyState {
     },
     Done,
     Failed(CopyFailure),
-    /// The administrator has turned copying off.
-    Off,
 }
 
 /// Has no text, because the command and its output may contain secrets.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CopyFailure {
+    NotSet,
     NotStarted,
     ExitCode(i32),
     Signal(i32),
@@ -48,6 +58,10 @@ pub enum CopyFailure {
 impl fmt::Display for CopyFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::NotSet => f.write_str(
+                "backup_copy is not set, although earlier backups were copied: set it, or set it \
+                 to \"off\"",
+            ),
             Self::NotStarted => f.write_str("the command could not be started"),
             Self::ExitCode(code) => write!(f, "the command exited with code {code}"),
             Self::Signal(signal) => write!(f, "the command was killed by signal {signal}"),

@@ -5,7 +5,7 @@ use crate::feature::Feature;
 use crate::files::FileCommand;
 use crate::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, Group, LogIndex, LoginId, MessageId,
-    Seq, SeqRange, UserId,
+    NodeId, Seq, SeqRange, UserId,
 };
 use crate::links::{ChainHash, Export, LinkFeatures, Stop};
 use crate::messages::Body;
@@ -41,8 +41,13 @@ pub enum Command {
     SetPassword(SetPassword),
     /// Sets who may register.
     SetRegistration(Registration),
-    /// Sets [`crate::rows::Meta::backup_recipients`]. Proposed from [`Feature::BackupRecipients`] on.
+    /// Sets [`crate::rows::Meta::backup_recipients`]. Proposed from [`Feature::BackupJob`] on.
     SetBackupRecipients(Vec<String>),
+    /// Changes [`crate::rows::Meta::backup_copiers`]. Proposed from [`Feature::BackupJob`] on.
+    SetBackupCopying {
+        node_id: NodeId,
+        is_on: bool,
+    },
     /// Adds an invitation. No effect if it already exists, has expired, or the maximum is reached.
     Invite(Invitation),
     Send(Send),

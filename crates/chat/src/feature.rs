@@ -81,8 +81,8 @@ pub enum Feature {
     Groups,
     /// A server keeps files of a search index, which an older version's scrub would leave behind.
     SearchIndex,
-    /// The state remembers the keys to which the nightly backups are encrypted.
-    BackupRecipients,
+    /// The state remembers the keys of the nightly backups, and the servers that copy them.
+    BackupJob,
     /// See [`crate::rows::Account::identity`].
     Identities,
 }
@@ -102,7 +102,7 @@ impl Feature {
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
-            | Groups | SearchIndex | BackupRecipients | Identities => 8,
+            | Groups | SearchIndex | BackupJob | Identities => 8,
         })
     }
 }

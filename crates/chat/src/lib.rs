@@ -27,6 +27,7 @@ pub mod state;
 pub mod text;
 pub mod users;
 
+mod backup_job;
 mod indexes;
 mod numbers;
 mod requester;

@@ -4,7 +4,7 @@
 use crate::files::Shelf;
 use crate::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, Group, LogIndex, LoginId, MessageId,
-    Seq, SeqRange, UserId,
+    NodeId, Seq, SeqRange, UserId,
 };
 use crate::links::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use crate::messages::Run;
@@ -89,6 +89,9 @@ pub struct Meta {
     /// The public age keys to which the nightly backups were last encrypted. A job that has lost its
     /// settings uses them.
     pub backup_recipients: Vec<String>,
+    /// The servers whose nightly job copies its backups off the host, so that a lost setting is
+    /// noticed. At most [`crate::limits::NODES`], oldest first.
+    pub backup_copiers: Vec<NodeId>,
 }
 
 /// Who may register.

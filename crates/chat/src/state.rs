@@ -101,10 +101,9 @@ impl State {
                 Command::RemoveDevice(remove) => self.remove_device(&mut changes, remove),
                 Command::SetPassword(set) => self.set_password(&mut changes, set),
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
-                Command::SetBackupRecipients(keys) => {
-                    if self.supports(Feature::BackupRecipients) {
-                        self.meta.backup_recipients.clone_from(keys);
-                    }
+                Command::SetBackupRecipients(keys) => self.set_backup_recipients(keys),
+                Command::SetBackupCopying { node_id, is_on } => {
+                    self.set_backup_copying(*node_id, *is_on);
                 }
                 Command::Invite(invitation) => self.invite(at_ms, invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),

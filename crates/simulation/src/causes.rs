@@ -48,7 +48,9 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::RemoveDevice(_) => Cause::User(UserOp::RevokeDevice),
         Command::SetPassword(_) => Cause::User(UserOp::ChangePassword),
         Command::SetRegistration(_) => Cause::Admin(AdminOp::Registration),
-        Command::SetBackupRecipients(_) => Cause::Routine("BackupJob"),
+        Command::SetBackupRecipients(_) | Command::SetBackupCopying { .. } => {
+            Cause::Routine("BackupJob")
+        }
         Command::Invite(_) => Cause::Admin(AdminOp::Invite),
         Command::Send(_) => Cause::User(UserOp::Write),
         Command::Marks(_) => Cause::User(UserOp::Mark),

@@ -74,6 +74,60 @@ fn a_failed_copy_is_reported_without_secrets_until_one_succeeds() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_lost_copy_setting_is_reported_until_copying_is_turned_off() {
+    const SETTING: &str = "backup_copy = 'true'";
+    const LOST: &str = "backup_copy is not set";
+    let mut site = Site::of(1, "0");
+    site.start(&[1]);
+    // A one-off copy does not decide about the nightly ones.
+    site.run(1, 0, "backup create --dir elsewhere --copy true");
+    assert!(!site.run(1, 0, NIGHTLY).contains(LOST));
+
+    site.append("etc-1/rustchat.toml", SETTING);
+    site.run(1, 0, NIGHTLY);
+    let record = site.path("the data/west/1/backup-job");
+    let is_replicated =
+        || fs::read_to_string(&record).unwrap().contains(r#""pending_copying":null"#);
+    wait_until(SOON, "the state has the setting", || is_replicated().then_some(()));
+    site.run(1, 0, "backup create --out last");
+
+    // The host is lost, with its data and its settings.
+    site.stop(1);
+    fs::remove_dir_all(site.path("the data/west/1")).unwrap();
+    site.edit("etc-1/rustchat.toml", SETTING, "");
+    site.run(1, 0, "backup restore last --successor");
+    site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+    site.start(&[1]);
+    assert!(!site.run(1, 0, &format!("{NIGHTLY} --copy off")).contains(LOST));
+    assert!(site.run(1, 0, NIGHTLY).contains(LOST));
+    assert!(failure(&site, 1).as_str().unwrap().starts_with(LOST));
+
+    site.append("etc-1/rustchat.toml", "backup_copy = 'off'");
+    site.run(1, 0, NIGHTLY);
+    site.edit("etc-1/rustchat.toml", "backup_copy = 'off'", "");
+    assert!(!site.run(1, 0, NIGHTLY).contains(LOST));
+    assert_eq!(failure(&site, 0), Value::Null);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn only_the_servers_that_have_copied_are_expected_to_until_all_are_removed() {
+    let mut site = Site::of(3, "0");
+    site.append("etc-3/rustchat.toml", "backup_copy = 'true'");
+    site.start(&[1, 2, 3]);
+    site.run(3, 0, NIGHTLY);
+    let record = site.path("the data/west/3/backup-job");
+    let is_replicated =
+        || fs::read_to_string(&record).unwrap().contains(r#""pending_copying":null"#);
+    wait_until(SOON, "the state has the setting", || is_replicated().then_some(()));
+    assert!(!site.run(1, 0, NIGHTLY).contains("backup_copy"));
+    site.run(1, 0, "member remove 3 --yes");
+    let warns = || site.run(1, 0, NIGHTLY).contains("backup_copy is not set");
+    wait_until(SOON, "the job warns", || warns().then_some(()));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_hanging_copy_is_killed_with_its_children_and_reported() {
     let mut site = Site::of(1, "0");
     site.append("etc-1/rustchat.toml", "backup_copy = 'touch started; sleep 3600 | cat'");

@@ -140,7 +140,9 @@ fn row(command: &Command) -> Row {
         Command::Attach(_) => Row::Attach,
         Command::RemoveDevice(_) => Row::RemoveDevice,
         Command::SetPassword(_) => Row::SetPassword,
-        Command::SetRegistration(_) | Command::SetBackupRecipients(_) => Row::SetRegistration,
+        Command::SetRegistration(_)
+        | Command::SetBackupRecipients(_)
+        | Command::SetBackupCopying { .. } => Row::SetRegistration,
         Command::Invite(_) => Row::Invite,
         Command::Send(_) => Row::Send,
         Command::Marks(_) => Row::Marks,

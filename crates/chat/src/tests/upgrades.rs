@@ -40,3 +40,17 @@ fn backup_recipients_are_stored_only_from_format_8_on() {
         assert_eq!(loaded(state.rows()).meta().backup_recipients, expected);
     }
 }
+
+#[test]
+fn the_newest_backup_copiers_are_stored_only_from_format_8_on() {
+    let set = |id, is_on| Command::SetBackupCopying { node_id: crate::ids::NodeId(id), is_on };
+    for (format, expected) in [(7, &[][..]), (8, &[4, 6, 7, 8, 9, 10, 11, 3])] {
+        let mut state = State::default();
+        state.apply(0, &founded().1);
+        state.apply(0, &[Command::SetFormat(Format(format))]);
+        state.apply(0, &Vec::from_iter((1..=11).map(|id| set(id, true))));
+        state.apply(0, &[set(3, true), set(5, false)]);
+        let copiers = loaded(state.rows()).meta().backup_copiers.clone();
+        assert_eq!(Vec::from_iter(copiers.iter().map(|id| id.0)), expected);
+    }
+}

@@ -1,5 +1,4 @@
-//! What the nightly backup job has reported to this server. A file in the data directory keeps it
-//! across restarts.
+//! Keeps the reports of this server's nightly backup job, in a file in the data directory.
 
 use parking_lot::Mutex;
 use rustchat_chat::state::State;
@@ -16,8 +15,10 @@ const FILE: &str = "backup-job";
 #[serde(default)]
 pub struct JobRecord {
     /// The keys of the nightly backups, until the replicated state has them. That needs a majority
-    /// and [`rustchat_chat::feature::Feature::BackupRecipients`].
+    /// and [`rustchat_chat::feature::Feature::BackupJob`].
     pub pending_recipients: Option<Vec<String>>,
+    /// Whether the job copies its backups, likewise until the replicated state has that.
+    pub pending_copying: Option<bool>,
     pub lacks_recipients: bool,
     copied_at_ms: Option<u64>,
     /// The time and the description of a failed copy.
@@ -40,7 +41,8 @@ impl JobRecord {
         self.copy_failure = result.err().map(|why| (now_ms, why));
     }
 
-    pub fn forget_copies(&mut self) {
+    pub fn stop_copying(&mut self) {
+        self.pending_copying = Some(false);
         self.copied_at_ms = None;
         self.copy_failure = None;
         self.copy_due_ms = None;
@@ -76,17 +78,21 @@ impl BackupJob {
         self.record.lock().pending_recipients.clone()
     }
 
+    pub fn pending_copying(&self) -> Option<bool> {
+        self.record.lock().pending_copying
+    }
+
     /// Blocks on the disk. After an error, the change lasts only until the server stops.
     pub fn change(&self, change: impl FnOnce(&mut JobRecord)) -> io::Result<()> {
         let dir = self.dir.lock();
         let mut record = self.record.lock().clone();
         change(&mut record);
         let before = std::mem::replace(&mut *self.record.lock(), record.clone());
-        match dir.as_deref().filter(|_| before != record) {
-            Some(dir) => {
+        match dir.as_deref() {
+            Some(dir) if before != record => {
                 files::replace(&dir.join(FILE), &serde_json::to_vec(&record)?, files::PRIVATE)
             }
-            None => Ok(()),
+            _ => Ok(()),
         }
     }
 

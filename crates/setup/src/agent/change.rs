@@ -8,7 +8,7 @@ use super::service::{output_of, stdout_of};
 use crate::configuration::{Installation, web_certificate_file};
 use crate::files::{HostFile, NODES, SETTINGS};
 use crate::protocol::{Change, Effect, Validation};
-use rustchat_admin_api::backup_job::{CopyState, JobReport};
+use rustchat_admin_api::backup_job::{CopySetting, JobReport};
 use rustchat_admin_api::{BACKUP_JOB, Request};
 use rustchat_cli_core::connection::api;
 use rustchat_cli_core::machine::archive::failed;
@@ -84,12 +84,12 @@ pub(super) fn commit() -> Result<(), Failure> {
     remove(&Path::new(CONFIG_DIR).join(JOURNAL))
 }
 
-/// The nightly job keeps reporting an earlier failure, since the setting may have been lost.
+/// Tells the server that `backup_copy` was removed on purpose. Otherwise it counts as lost.
 pub(super) async fn forget_removed_copy() -> Result<(), Failure> {
     if Installation::read()?.settings.contains_key("backup_copy") {
         return Ok(());
     }
-    let report = JobReport { copy: Some(CopyState::Off), encryption: None };
+    let report = JobReport { copy_setting: Some(CopySetting::Off), ..JobReport::default() };
     api::fetch(&AdminArgs::default(), &Request::post(BACKUP_JOB, &report)).await.map(drop)
 }
 

@@ -25,6 +25,7 @@ document!(Meta {
     push: Sparse,
     upgraded_from_0_3: Sparse,
     backup_recipients: Sparse,
+    backup_copiers: Sparse,
 });
 
 document!(Invitation {

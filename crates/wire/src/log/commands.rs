@@ -26,6 +26,7 @@ conversion!(enum Command = Kind {
     SetPassword(set: _) = SetPassword,
     SetRegistration(registration: _) = SetRegistration(pb::SetRegistration),
     SetBackupRecipients(keys) = BackupRecipients(pb::SetBackupRecipients),
+    SetBackupCopying { node_id: _, is_on } = BackupCopying(pb::SetBackupCopying),
     Invite(invitation: _) = Invite,
     Files(command: _) = Files,
     Space(command: _) = Space,

@@ -17,6 +17,7 @@ conversion!(struct Meta = pb::MetaRow {
     format_since_ms,
     upgraded_from_0_3,
     backup_recipients,
+    backup_copiers: _,
     last_user,
     last_conversation,
     last_at_ms,

@@ -14,7 +14,7 @@ use rustchat_chat::command::{
     ChoosePassword, Command, Erase, HookPost, Import, NewUser, ObserveCluster, Register,
     RemoveDevice, Send, SetPassword, TrustCluster, UserAction,
 };
-use rustchat_chat::ids::{ChangeId, Format, LogIndex, LoginId, Seq};
+use rustchat_chat::ids::{ChangeId, Format, LogIndex, LoginId, NodeId, Seq};
 use rustchat_chat::links::{
     ChainHash, Exported, Imported, Link, LinkFeatures, LinkNumber, RoomExportPosition, Stop, Trust,
     UnseenRun,
@@ -103,6 +103,9 @@ pub fn command(rng: &mut StdRng) -> Command {
         14 => Command::Space(space::command(rng)),
         15 => Command::Shards(space::shard_command(rng)),
         16 => attributes::command(rng),
+        17 if rng.random() => {
+            Command::SetBackupCopying { node_id: NodeId(rng.random()), is_on: rng.random() }
+        }
         17 => Command::SetBackupRecipients(list(rng, 0, text)),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
@@ -310,6 +313,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         format_since_ms: rng.random(),
         upgraded_from_0_3: rng.random(),
         backup_recipients: list(rng, 0, text),
+        backup_copiers: list(rng, 0, |rng| NodeId(rng.random())),
         last_user: rng.random(),
         last_conversation: rng.random(),
         last_at_ms: rng.random(),

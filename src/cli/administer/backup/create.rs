@@ -78,10 +78,12 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     if args.dir.is_some() {
         warn_of_encryption(&plan, &checked.head, encoding);
     }
-    let own_server = server.as_ref().filter(|_| plan.is_job);
+    let own_server = if plan.is_job { server.as_ref() } else { None };
     wait_for(async {
         // A stale backup may lack any number of messages, so it does not silence the alert.
-        if let Some(server) = server.as_ref().filter(|_| !checked.head.stale) {
+        if let Some(server) = &server
+            && !checked.head.stale
+        {
             notify::confirm(server).await;
         }
         notify::report(own_server, report_before_copy(&plan, encoding)).await;
@@ -188,7 +190,8 @@ fn report_before_copy(plan: &Plan, encoding: Encoding) -> JobReport {
     };
     JobReport {
         encryption: plan.encryption(encoding.is_encrypted),
-        copy: plan.copy.as_ref().map(started).or(plan.is_copy_off.then_some(CopyState::Off)),
+        copy_setting: plan.copy_setting,
+        copy: plan.copy.as_ref().map(started),
     }
 }
 
@@ -200,7 +203,7 @@ async fn copy(
 ) -> Result<(), Failure> {
     let result = command.run(dir, file).await;
     let copy = Some(result.map_or_else(CopyState::Failed, |()| CopyState::Done));
-    notify::report(server, JobReport { copy, encryption: None }).await;
+    notify::report(server, JobReport { copy, ..JobReport::default() }).await;
     // systemd does not retry this exit code. Each retry would rotate an older backup away.
     result.map_err(|why| {
         let text = format!("{} is kept, but was not copied: {why}", file.display());
@@ -286,7 +289,8 @@ async fn from_running(args: &CreateArgs, download: &mut Download<'_>) -> Result<
             }
             Err(why) if download.lacks_keys => {
                 let encryption = download.plan.encryption(true);
-                notify::report(Some(address), JobReport { encryption, copy: None }).await;
+                notify::report(Some(address), JobReport { encryption, ..JobReport::default() })
+                    .await;
                 return Err(why);
             }
             Ok(false) => {}

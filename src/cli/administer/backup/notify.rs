@@ -22,7 +22,7 @@ pub(super) async fn confirm(server: &Endpoint) {
 
 pub(super) async fn report(server: Option<&Endpoint>, report: JobReport) {
     if let Some(server) = server
-        && (report.encryption.is_some() || report.copy.is_some())
+        && (report.encryption.is_some() || report.copy_setting.is_some() || report.copy.is_some())
         && let Err(why) = post(server, &Request::post(BACKUP_JOB, &report), PATIENCE).await
     {
         warn(&format!("{server} did not record the result of this job: {why}"));
@@ -35,8 +35,12 @@ async fn post(server: &Endpoint, request: &Request, patience: Duration) -> Resul
         let document = http::ask(server, request, http::ANSWER).await;
         let why = match document.map(|document| read(&document)) {
             Ok(answer) => match answer.result {
+                ResultCode::Done => {
+                    answer.warning.iter().for_each(|text| warn(&format!("warning: {text}")));
+                    return Ok(());
+                }
                 // An earlier version does not know the request.
-                ResultCode::Done | ResultCode::Missing => return Ok(()),
+                ResultCode::Missing => return Ok(()),
                 ResultCode::NotNow | ResultCode::Unknown => format!("{:?}", answer.text),
                 _ => return Err(format!("{:?}", answer.text)),
             },

@@ -4,7 +4,7 @@
 use super::args::CreateArgs;
 use super::copy::CopyCommand;
 use super::rotation;
-use rustchat_admin_api::backup_job::Encryption;
+use rustchat_admin_api::backup_job::{CopySetting, Encryption};
 use rustchat_backup::Header;
 use rustchat_cli_core::config::settings::{BackupSettings, DEFAULT_FILE, Origin};
 use rustchat_cli_core::machine::installed::{Machine, backup_variables};
@@ -14,7 +14,7 @@ use std::path::Path;
 pub(super) const KEYS_ADVICE: &str = "Set backup_recipients = [\"age1…\"] in rustchat.toml on each \
     server, or backup_recipients = [] to turn encryption off";
 
-/// Who has chosen the keys of a backup.
+/// The keys of a backup, by their source.
 enum Keys {
     /// `--recipient`, or `--no-encryption` if the list is empty.
     Flag(Vec<String>),
@@ -33,8 +33,8 @@ pub(super) struct Plan {
     pub is_of_installed: bool,
     pub compress: bool,
     pub copy: Option<CopyCommand>,
-    /// The settings say that nothing is to be copied, as opposed to saying nothing.
-    pub is_copy_off: bool,
+    /// For the report to the server. `None` if this run says nothing about the nightly copies.
+    pub copy_setting: Option<CopySetting>,
 }
 
 impl Plan {
@@ -57,15 +57,27 @@ impl Plan {
         };
         let command = match &args.copy {
             Some(text) => Some(text.clone()).filter(|text| text != "off"),
-            None => copy.value.filter(|_| args.dir.is_some()),
+            None if args.dir.is_some() => copy.value,
+            None => None,
+        };
+        let is_scheduled = is_job && args.keep.is_some();
+        let copy_setting = if command.is_some() {
+            is_scheduled.then_some(CopySetting::On)
+        } else if args.copy.is_some() {
+            // `--copy off` is for one run.
+            None
+        } else if copy.origin == Origin::Default {
+            is_scheduled.then_some(CopySetting::Unset)
+        } else {
+            Some(CopySetting::Off)
         };
         Ok(Self {
             keys,
             is_job,
-            is_scheduled: is_job && args.keep.is_some(),
+            is_scheduled,
             is_of_installed,
             compress: args.compress || compress.value,
-            is_copy_off: args.copy.is_none() && command.is_none() && copy.origin != Origin::Default,
+            copy_setting,
             copy: command.map(|text| CopyCommand { text, limit: args.copy_within }),
         })
     }
@@ -103,7 +115,7 @@ impl Plan {
         Ok(&head.backup_recipients)
     }
 
-    /// What the server is told about the keys. A one-off backup with keys of its own, or without
+    /// The keys for the report to the server. A one-off backup with keys of its own, or without
     /// the variables of the systemd unit, says nothing about the nightly ones.
     pub(super) fn encryption(&self, expects_keys: bool) -> Option<Encryption> {
         match &self.keys {
