@@ -131,6 +131,16 @@ backups_leave_the_hosts() {
     soon refused backup_copy_failed in_west rustchat status
     hosts on chat2 'mv /root/rclone /usr/bin; systemctl start rustchat-backup'
     all_are_healthy_voters
+
+    step "status reports a copy command that was deleted by hand, and not one that was unset"
+    hosts on chat2 'sed -i /^backup_copy/d /etc/rustchat/rustchat.toml; systemctl start rustchat-backup'
+    soon refused 'backup copy on n2: .* backup_copy is not set' in_west rustchat status
+    quietly in_west rustchat setup set --unset backup_copy --node 3 --yes
+    hosts on chat3 systemctl start rustchat-backup
+    refused backup_copy_failed in_west rustchat status
+    same "$(grep -c '^backup copy on' "$output")" 1
+    quietly in_west "$copy --yes"
+    all_are_healthy_voters
 }
 
 is_as_before() {
@@ -189,6 +199,7 @@ hosts_are_lost() {
 old_servers_come_back() {
     local port
     step "a recovery without two hosts, which come back"
+    hosts admin 'cp -a rustchat-west unaware'
     for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
     hosts on chat2 systemctl stop rustchat
     hosts on chat3 systemctl stop rustchat
@@ -203,7 +214,6 @@ old_servers_come_back() {
     refused 'server 2 is not part of the cluster' in_west rustchat status
     refused 'has not joined since the recovery' in_west rustchat rooms add astray
     refused 'no leader was found' in_west rustchat setup replace 1 --yes
-    hosts admin 'cp -a rustchat-west unaware; rm unaware/recovered.toml'
     refused 'no leader was found' hosts admin rustchat setup replace 1 --dir unaware --yes
     quietly in_west rustchat setup recover --yes
     grep -q 'Start server 1, which has the data of the last recovery' "$output"
@@ -215,11 +225,13 @@ old_servers_outlive_a_restore() {
     local port
     step "a restore without two hosts, which keep running"
     backup_is_encrypted chat1 3
+    hosts admin 'rm -r unaware; cp -a rustchat-west unaware'
     for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
     refused 'still to do: server 3 is down' in_west rustchat setup restore ../nightly --move-aside --yes
     for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
     quietly hosts on chat2 rustchat status --wait leader
     quietly in_west rustchat rooms add restored
+    refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
     quietly in_west rustchat setup replace 2 --yes
     grep -q 'Stop server 3, which still runs' "$output"
     quietly in_west rustchat setup recover --yes
@@ -227,10 +239,31 @@ old_servers_outlive_a_restore() {
     quietly hosts on chat3 rustchat rooms members restored
 }
 
+old_copy_ends_a_split() {
+    local port
+    step "an old copy of the directory stops the old servers, although those come first in its list"
+    backup_is_encrypted chat1 4
+    hosts admin 'rm -r unaware; cp -a rustchat-west unaware'
+    for port in 22 7101 7201; do hosts firewall chat1 add $port && hosts firewall chat2 add $port; done
+    refused 'still to do: server 1 is down' in_west rustchat setup restore ../nightly --move-aside --yes
+    quietly in_west rustchat rooms add latest
+    for port in 22 7101 7201; do hosts firewall chat1 del $port && hosts firewall chat2 del $port; done
+    quietly hosts on chat1 rustchat status --wait leader
+    refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
+    hosts firewall chat3 add 7101
+    refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
+    hosts firewall chat3 del 7101
+    quietly hosts admin 'cd unaware; rustchat setup recover --yes'
+    quietly hosts admin 'cd unaware; rustchat rooms members latest'
+    all_are_healthy_voters
+    quietly in_west rustchat rooms members latest
+}
+
 part_returns() {
     start_with_team
     old_servers_come_back
     old_servers_outlive_a_restore
+    old_copy_ends_a_split
 }
 
 part_disasters() {

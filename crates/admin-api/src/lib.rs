@@ -48,6 +48,7 @@ pub const RETENTION: &str = "/v1/retention";
 pub const REVOKE_INVITATION: &str = "/v1/invitations/revoke";
 pub const ROOMS: &str = "/v1/rooms";
 pub const SCRUB: &str = "/v1/retention/scrub";
+pub const STATUS: &str = "/v1/status";
 pub const TEAMS: &str = "/v1/teams";
 pub const USERS: &str = "/v1/users";
 pub const VERIFY: &str = "/v1/verify";

@@ -28,7 +28,7 @@ pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
         .route("/livez", get(livez))
         .route("/readyz", get(readyz))
         .route(api::METRICS, get(metrics))
-        .route("/v1/status", get(status))
+        .route(api::STATUS, get(status))
         .route("/v1/events", get(events))
         .route(api::AUDIT, get(audit::page).route_layer(unrecorded.clone()))
         .route(

@@ -4,6 +4,7 @@ use super::error::Error;
 use super::http::{self, Endpoint};
 use super::login;
 use super::selection::{Need, select};
+use super::split_brain;
 use super::tunnel::Tunnel;
 use crate::console::json::print_done;
 use crate::console::output::warn;
@@ -171,6 +172,7 @@ pub async fn endpoints(args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
         None => Ok(match args.ssh_login()? {
             Some(login) => {
                 let machine = Machine::find(args.nodes.as_deref())?;
+                Box::pin(split_brain::check_once(&machine, &login)).await?;
                 Tunnel::to_all(&machine, &login).await?.into_iter().map(Endpoint::Ssh).collect()
             }
             None => args.admin_addresses()?.into_iter().map(Endpoint::Local).collect(),

@@ -11,6 +11,7 @@ use rustix::termios::{LocalModes, tcgetattr};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::process::Stdio;
+use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
@@ -27,6 +28,8 @@ const AFTER_SUDO: &str = "rustchat-root";
 const SUDO_ADVICE: &str = "sudo did not run the command. It must allow all commands without a \
     terminal: if sudoers has `requiretty`, add `Defaults:USER !requiretty` with visudo. Or log in \
     as root";
+/// Time limit for the connection and the key exchange. Prompts do not count.
+pub(super) const CONNECT_TIME: Duration = Duration::from_secs(10);
 /// Limit in bytes of all output up to the end of an answer.
 const LONGEST_ANSWER: u64 = 64 << 20;
 
@@ -55,7 +58,16 @@ impl SshLogin {
 
     /// Starts the script, and returns its first answer. It must end when its input does.
     pub async fn run(&self, host: &str, script: &str) -> Result<(Ssh, String), Failure> {
-        let mut command = ssh_command::ssh().await;
+        self.run_within(CONNECT_TIME, host, script).await
+    }
+
+    pub(super) async fn run_within(
+        &self,
+        connect_time: Duration,
+        host: &str,
+        script: &str,
+    ) -> Result<(Ssh, String), Failure> {
+        let mut command = ssh_command::ssh(connect_time).await;
         if is_full_screen() {
             command.args(["-o", "BatchMode=yes"]).stderr(Stdio::null());
         }

@@ -3,6 +3,7 @@
 
 use std::fmt::Write as _;
 use std::process::Stdio;
+use std::time::Duration;
 use tokio::process::Command;
 use tokio::sync::OnceCell;
 
@@ -27,9 +28,10 @@ const WORD_BYTES: usize = 200;
 static VERSION: OnceCell<Version> = OnceCell::const_new();
 
 /// `ssh` with its options, for a session without a terminal.
-pub(super) async fn ssh() -> Command {
+pub(super) async fn ssh(connect_time: Duration) -> Command {
     let mut command = Command::new("ssh");
-    command.args(["-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=15"]);
+    command.args(["-T", "-o", "ServerAliveInterval=15"]);
+    command.arg("-o").arg(format!("ConnectTimeout={}", connect_time.as_secs()));
     for option in overrides(*VERSION.get_or_init(installed_version).await) {
         command.args(["-o", option]);
     }

@@ -2,12 +2,15 @@
 
 use super::lineage::Lineage;
 use super::session::Session;
-use super::ssh::{ANSWER, SshLogin};
+use super::ssh::{ANSWER, CONNECT_TIME, SshLogin};
+use crate::config::Node;
 use crate::console::progress;
 use crate::machine::installed::{Machine, PROGRAM};
 use crate::outcome::{End, Failure, Kind, Outcome};
+use rustchat_chat::ids::NodeId;
 use rustchat_net::admin::Connection;
 use rustchat_net::tls;
+use std::time::Duration;
 use tokio::io::{self, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::Mutex;
@@ -18,10 +21,12 @@ static LAST: Mutex<Option<Session>> = Mutex::const_new(None);
 #[derive(Clone)]
 pub struct Tunnel {
     pub host: String,
+    pub(super) node_id: NodeId,
+    pub(super) connect_time: Duration,
     login: SshLogin,
     /// The host may have been given to another cluster since.
     cluster_key: String,
-    is_left_behind: bool,
+    pub(super) is_left_behind: bool,
 }
 
 /// Empty if this machine has no keys.
@@ -39,13 +44,15 @@ impl Tunnel {
             nodes.sort_by_key(|node| node.host != last.address);
         }
         let key = cluster_key(machine);
-        let to = |host| Self {
+        let to = |Node { node_id, host, .. }| Self {
             is_left_behind: left_behind.contains(&host),
             host,
+            node_id,
+            connect_time: CONNECT_TIME,
             login: login.clone(),
             cluster_key: key.clone(),
         };
-        Ok(nodes.into_iter().map(|node| to(node.host)).collect())
+        Ok(nodes.into_iter().map(to).collect())
     }
 
     pub(super) async fn session(&self) -> Result<Session, Failure> {
@@ -58,7 +65,8 @@ impl Tunnel {
         }
         // `ssh` and `sudo` may prompt for a password.
         let _hidden = progress::hide();
-        let (ssh, key) = self.login.run(&self.host, &format!("exec {PROGRAM} setup relay")).await?;
+        let script = format!("exec {PROGRAM} setup relay");
+        let (ssh, key) = self.login.run_within(self.connect_time, &self.host, &script).await?;
         if !self.cluster_key.is_empty() && key != self.cluster_key {
             return Err(Failure::text(Kind::Auth, "its server belongs to another cluster"));
         }
