@@ -1,10 +1,10 @@
 //! People leave: `user import --disable-missing`, and the secrets that they may still know.
 
-use crate::harness::{Cluster, PROGRAM, Stores, ends, over_every_store, program_at, texts};
-use crate::support::project;
+mod memory;
+
+use crate::harness::{Cluster, Stores, ends, over_every_store, texts};
 use serde_json::{Value, json};
 use std::fs;
-use std::path::Path;
 
 over_every_store! {
     #[ignore = "slow: tests/all"]
@@ -210,34 +210,4 @@ fn the_advised_rename_separates_namesakes_and_the_byte_order_mark_is_opt_in() {
     assert!(links.starts_with("\u{feff}user,") && links.contains("\nann.sales,Ann Mü"), "{links}");
     assert!(remarks(&cluster, "user links --out plain.csv").contains("--bom"));
     assert!(read("plain.csv").starts_with("user,full_name,email,link\n"));
-}
-
-#[test]
-#[ignore = "slow: tests/all"]
-fn small_files_that_expand_are_rejected_within_a_gibibyte() {
-    const TOO_LARGE: &str = "too many rows, columns or cells";
-    const STRAY: &str = "the row has more cells than there are columns";
-    let cluster = Cluster::start(1);
-    cluster.newest_format();
-    let fixture = |name: &str| project().join("tests/lists").join(name);
-    let written = |name: &str, part: &str| {
-        let file = cluster.home().join(name);
-        fs::write(&file, part.repeat((14 << 20) / part.len())).unwrap();
-        file
-    };
-    for (file, cause) in [
-        (fixture("far.ods"), STRAY),
-        (fixture("far.xlsx"), STRAY),
-        (fixture("far.xls"), TOO_LARGE),
-        (fixture("repeated.ods"), TOO_LARGE),
-        (fixture("repeated.xls"), TOO_LARGE),
-        (written("short.csv", "a\n"), TOO_LARGE),
-        (written("wide.csv", "a,"), TOO_LARGE),
-    ] {
-        let mut command = program_at(Path::new("/bin/sh"), cluster.home());
-        command.args(["-c", r#"ulimit -v 1048576 && exec "$0" user import "$1""#, PROGRAM]);
-        let output = command.arg(&file).env("RUSTCHAT_NODES", cluster.conf()).output().unwrap();
-        let (_, error) = texts(&output);
-        assert!(output.status.code() == Some(DATA) && error.contains(cause), "{file:?}: {error}");
-    }
 }

@@ -2,6 +2,7 @@
 
 use super::unreadable::Unreadable;
 
+pub(super) const SHEETS: usize = 10_000;
 pub(super) const ROWS: usize = 200_000;
 /// As in Excel and LibreOffice.
 pub(super) const COLUMNS: usize = 16_384;

@@ -1,5 +1,6 @@
 //! Turns the sheets of an .xlsx, .xls or .ods file into rows of cells.
 
+mod biff;
 mod cells;
 mod ods;
 mod xls;
@@ -41,7 +42,7 @@ pub(super) fn read(bytes: &[u8], chosen: Option<&str>) -> Result<Vec<Worksheet>,
         }
         Err(XlsxError::Password) => return Err(Unreadable::Encrypted),
         _ if is_archive => ods::read(bytes, chosen)?,
-        _ => read_excel(open_xls(bytes)?, chosen)?,
+        _ => read_excel(open_xls(&xls::values_only(bytes)?)?, chosen)?,
     };
     sheets.retain(|sheet| !sheet.records.is_empty());
     Ok(sheets)
@@ -72,7 +73,6 @@ fn check_archive(bytes: &[u8]) -> Result<(), Unreadable> {
 }
 
 fn open_xls(bytes: &[u8]) -> Result<Workbook<'_>, Unreadable> {
-    xls::check_texts(bytes)?;
     let mut options = XlsOptions::default();
     options.max_cells = XLS_CELLS;
     Xls::new_with_options(Cursor::new(bytes), options).map(Sheets::Xls).map_err(unreadable)
@@ -80,7 +80,6 @@ fn open_xls(bytes: &[u8]) -> Result<Workbook<'_>, Unreadable> {
 
 fn unreadable(error: impl Into<Error>) -> Unreadable {
     match error.into() {
-        Error::Xls(XlsError::Password) => Unreadable::Encrypted,
         Error::Xls(XlsError::CellLimitExceeded { .. }) => Unreadable::TooLarge,
         _ => Unreadable::Damaged,
     }

@@ -2,7 +2,7 @@
 //! which takes gigabytes for one cell in a far corner.
 
 use super::cells::{Cells, Worksheet};
-use crate::budget::{CELL_BYTES, COLUMNS};
+use crate::budget::{CELL_BYTES, COLUMNS, SHEETS};
 use crate::text::cleaned;
 use crate::unreadable::Unreadable;
 use crate::words::is_same;
@@ -16,7 +16,6 @@ use zip::ZipArchive;
 
 const MEDIA_TYPE: &str = "application/vnd.oasis.opendocument.spreadsheet";
 const ROW_BYTES: usize = 16 << 20;
-const SHEETS: usize = 10_000;
 
 type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
