@@ -22,13 +22,6 @@ pub struct Checked {
     pub configuration: Option<Vec<u8>>,
 }
 
-impl Checked {
-    /// When the backup was made, in milliseconds of Unix time.
-    pub const fn made_at_ms(&self) -> u64 {
-        self.head.at_ms
-    }
-}
-
 /// Reads the header from the first bytes of a backup. Returns `None` if it needs more bytes.
 ///
 /// # Errors

@@ -1,4 +1,4 @@
-//! What the commands of the `rustchat` binary share: settings, exit codes, console output, the
+//! Shared code of the `rustchat` commands: settings, exit codes, console output, the
 //! server on this machine, and connections to the admin API.
 //!
 //! Start at [`outcome`] for the result of a command, or at [`config`] for the settings.

@@ -41,7 +41,8 @@ impl ClusterDirectory {
         let nodes = config::read(&file)?;
         let text = fs::read_to_string(&file).map_err(|why| failed(&file, &why))?;
         let text = text.trim_start_matches('\u{feff}').to_owned();
-        let (web, saved) = (WebPlan::read(&path)?, read_snapshot(&path.join(SERVERS))?);
+        let web = WebPlan::read(&path)?;
+        let saved = read_snapshot(&path.join(SERVERS))?;
         Ok(Self { web, saved, saved_nodes: nodes.clone(), path, text, nodes })
     }
 
@@ -184,31 +185,7 @@ impl ClusterDirectory {
 
     /// The configuration of the first installation, for a directory from version 0.4 or earlier.
     pub(crate) fn first_day_installations(&self) -> Result<Vec<Installation>, Failure> {
-        let read = |node: &Node| {
-            let mut files = self.read_archive(node.node_id)?;
-            let settings: Values = dotted(str::from_utf8(files.get(SETTINGS)?).ok()?.parse().ok()?);
-            files.retain(|name, _| !name.starts_with("keys/"));
-            let web = fs::read(self.path.join("keys").join(WEB_FILE)).ok();
-            files.extend(web.map(|bytes| (format!("keys/{WEB_FILE}"), bytes)));
-            let host = nodes_text::parse(str::from_utf8(files.get(NODES)?).ok()?).ok()?.nodes;
-            let host = host.into_iter().find(|it| it.node_id == node.node_id)?.host;
-            let mut files = placed(files, CONFIG_DIR.as_ref());
-            let data =
-                Path::new(settings.get("data").and_then(toml::Value::as_str).unwrap_or(STATE_DIR));
-            files.extend(server::data_drop_in(
-                data.ancestors().nth(2).filter(|_| !data.starts_with(STATE_DIR)).unwrap_or(data),
-            ));
-            let (node_id, nodes) = (node.node_id, self.text.clone());
-            Some(Installation {
-                node_id,
-                host,
-                nodes,
-                settings,
-                files,
-                has_backup_timer: true,
-                ..Installation::default()
-            })
-        };
+        let read = |node: &Node| self.first_day_installation(node.node_id);
         let all: Vec<_> = self.nodes.nodes.iter().filter_map(read).collect();
         if all.is_empty() {
             let text = "neither the backup nor this directory has the servers' settings: restore it by \
@@ -216,6 +193,33 @@ impl ClusterDirectory {
             return Err(Failure::text(Kind::Refused, text));
         }
         Ok(all)
+    }
+
+    fn first_day_installation(&self, node_id: NodeId) -> Option<Installation> {
+        let mut files = self.read_archive(node_id)?;
+        let text = |name: &str| str::from_utf8(files.get(name)?).ok();
+        let settings: Values = dotted(text(SETTINGS)?.parse().ok()?);
+        let first_nodes = nodes_text::parse(text(NODES)?).ok()?.nodes;
+        let host = first_nodes.into_iter().find(|node| node.node_id == node_id)?.host;
+
+        files.retain(|name, _| !name.starts_with("keys/"));
+        let web = fs::read(self.path.join("keys").join(WEB_FILE)).ok();
+        files.extend(web.map(|bytes| (format!("keys/{WEB_FILE}"), bytes)));
+        let mut files = placed(files, CONFIG_DIR.as_ref());
+        let data = settings.get("data").and_then(toml::Value::as_str).map(Path::new);
+        if let Some(data) = data.filter(|data| !data.starts_with(STATE_DIR)) {
+            // The setting is ROOT/CLUSTER/ID, and the unit needs access to ROOT.
+            files.extend(server::data_drop_in(data.ancestors().nth(2).unwrap_or(data)));
+        }
+        Some(Installation {
+            node_id,
+            host,
+            nodes: self.text.clone(),
+            settings,
+            files,
+            has_backup_timer: true,
+            ..Installation::default()
+        })
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) enum Request {
     Inspect {
         node_id: NodeId,
     },
-    /// Answers whether the directory has any.
+    /// Answers whether the directory has data.
     HasData(PathBuf),
     /// Sends `greeting` to all who connect, until [`Self::StopListening`].
     Listen {
@@ -72,7 +72,7 @@ pub(crate) enum Request {
     ApplyChange(Change),
     RollBackChange,
     CommitChange,
-    /// Clears the result of the last backup copy from the status, unless a copy command is set.
+    /// Tells the server to expect no backup copies, unless a copy command is set.
     ForgetRemovedCopy,
     /// Answers with the recovery plan of the stopped server.
     Plan,
@@ -118,7 +118,7 @@ pub(crate) struct Change {
     pub effect: Effect,
 }
 
-/// What must happen for a change to take effect.
+/// The actions that put a change into effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub(crate) struct Effect {
     pub restart: bool,

@@ -63,7 +63,9 @@ fn insertion(text: &str, table: Option<&str>, name: &str, value: &Value) -> (Ran
             }
             Some(_) => first_header = first_header.or(Some(start)),
             None if first_header.is_none() && line.starts_with(&format!("# {key} = ")) => {
-                example_end = example_end.or(Some(end)).filter(|_| !line.trim().ends_with('['));
+                // A commented list that goes on in the next line must stay in one piece.
+                let is_complete = !line.trim().ends_with('[');
+                example_end = is_complete.then(|| example_end.unwrap_or(end));
             }
             None => {}
         }

@@ -56,12 +56,12 @@ pub(crate) fn parse_key(key: &str) -> Result<String, String> {
 /// A value without its secrets. Of a command, that leaves only the program.
 pub(crate) fn shown(key: &str, value: &toml::Value) -> String {
     let is_secret = settings::declaration(key).is_some_and(|setting| setting.is_secret);
-    match value.as_str().filter(|_| is_secret).and_then(|text| text.split_once(' ')) {
-        Some((program, _)) if !program.contains(['=', ':']) => {
+    match value.as_str().and_then(|text| text.split_once(' ')) {
+        Some((program, _)) if is_secret && !program.contains(['=', ':']) => {
             format!("\"{program} {}\"", secrets::HIDDEN)
         }
-        Some(_) => secrets::HIDDEN.to_owned(),
-        None => secrets::hidden_in(&value.to_string()),
+        Some(_) if is_secret => secrets::HIDDEN.to_owned(),
+        _ => secrets::hidden_in(&value.to_string()),
     }
 }
 

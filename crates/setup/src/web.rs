@@ -84,18 +84,20 @@ impl WebPlan {
     pub(crate) fn of(installation: &Installation) -> Self {
         let Installation { settings, files, host, .. } = installation;
         let certificate = Certificate::of(settings);
-        let is_acme = certificate == Certificate::Acme;
-        let of_acme = |key| Some(settings.get(key).filter(|_| is_acme)?.as_str()?.to_owned());
+        let of_acme = |key| match certificate {
+            Certificate::Acme => Some(settings.get(key)?.as_str()?.to_owned()),
+            _ => None,
+        };
         let roots =
             of_acme("https_roots").and_then(|name| files.get(&Path::new(CONFIG_DIR).join(name)));
-        let is_shared =
-            |name: &String| !name.eq_ignore_ascii_case(host) && certificate != Certificate::Off;
+        let is_shared = |name: &String| {
+            certificate != Certificate::Off
+                && has_own_url(installation)
+                && !name.eq_ignore_ascii_case(host)
+        };
         Self {
             certificate,
-            name: url_hosts(settings)
-                .next()
-                .filter(is_shared)
-                .filter(|_| has_own_url(installation)),
+            name: url_hosts(settings).next().filter(is_shared),
             acme: of_acme("acme"),
             acme_email: of_acme("acme_email"),
             https_roots: roots.map(|file| String::from_utf8_lossy(&file.bytes).into_owned()),

@@ -113,17 +113,16 @@ pub(crate) async fn run(args: &StatusArgs) -> Outcome {
     let rows = ask_and_confirm(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
     print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
-    warn_of_old_servers(args, &rows);
     Ok(end(judgement.verdict))
 }
 
 /// Servers from before a recovery or restore may look like a working cluster.
 fn warn_of_old_servers(args: &StatusArgs, rows: &[NodeReport]) {
-    let lineage =
-        Machine::find(args.target.admin.nodes.as_deref()).and_then(|it| Lineage::beside(&it));
-    let Some(lineage) = lineage.ok().flatten().filter(|_| !args.target.names_a_server()) else {
+    if args.target.names_a_server() {
         return;
-    };
+    }
+    let machine = Machine::find(args.target.admin.nodes.as_deref());
+    let Ok(Some(lineage)) = machine.and_then(|it| Lineage::beside(&it)) else { return };
     for status in rows.iter().filter_map(NodeReport::fresh).filter(|it| !lineage.includes(it)) {
         warn(&format!(
             "warning: server {0} is not part of the cluster that this directory recovered or \
@@ -247,7 +246,9 @@ fn print(
     let text = if args.json { printable_json(&text) } else { text.into() };
     // With `--watch`, an empty line separates the tables.
     let gap = if args.watch && !args.json { "\n" } else { "" };
-    match writeln!(io::stdout().lock(), "{text}{gap}") {
+    let result = writeln!(io::stdout().lock(), "{text}{gap}");
+    warn_of_old_servers(args, rows);
+    match result {
         Err(why) if why.kind() == io::ErrorKind::BrokenPipe => Ok(false),
         result => Ok(result.map(|()| true)?),
     }

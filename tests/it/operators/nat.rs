@@ -7,7 +7,8 @@ use std::fs;
 #[ignore = "slow: tests/all"]
 fn commands_on_a_server_reach_it_although_its_public_address_does_not_lead_back() {
     let mut cluster = Cluster::of(1);
-    let (own, router) = (cluster.host(1), cluster.elsewhere(1));
+    let own = cluster.host(1);
+    let router = cluster.elsewhere(1);
     let host = |address| format!("host = \"{address}\"");
     let text = fs::read_to_string(cluster.conf()).unwrap();
     fs::write(cluster.conf(), text.replace(&host(own), &host(router))).unwrap();

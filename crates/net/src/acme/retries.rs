@@ -52,7 +52,10 @@ impl Retries {
             | AcmeError::Protocol(instant_acme::Error::Other(_)) => self.repeats_lost_requests,
             _ => false,
         };
-        let shortest = PAUSES_S.get(self.repetitions).filter(|_| is_temporary)?;
+        if !is_temporary {
+            return None;
+        }
+        let shortest = PAUSES_S.get(self.repetitions)?;
         let pause = Duration::from_secs(*shortest).max(error.retry_after().unwrap_or_default());
         self.patience = self.patience.checked_sub(pause)?;
         self.repetitions += 1;

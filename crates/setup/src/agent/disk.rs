@@ -61,10 +61,10 @@ pub(super) fn replace_nodes(text: &str) -> Result<(), Failure> {
 pub(super) fn replace_keeping_owner(path: &Path, file: &HostFile) -> Result<(), Failure> {
     let (mode, owner) = match fs::metadata(path) {
         Ok(old) => (old.mode(), Some((old.uid(), old.gid()))),
-        Err(_) => {
-            let user = service_user::user().filter(|_| file.is_for_service);
-            (file.mode, user.map(|user| (user.uid, user.gid)))
+        Err(_) if file.is_for_service => {
+            (file.mode, service_user::user().map(|user| (user.uid, user.gid)))
         }
+        Err(_) => (file.mode, None),
     };
     // The owner is set before the file appears, so that the server can read it at any time.
     let replace = || {

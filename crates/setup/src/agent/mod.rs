@@ -56,7 +56,8 @@ async fn execute(
     match request {
         Request::Clock => return answer(now_ms()),
         Request::Inspect { node_id } => {
-            let (pending_change, repair) = (change::pending()?, recovery::unfinished()?);
+            let pending_change = change::pending()?;
+            let repair = recovery::unfinished()?;
             let state = service::inspect(node_id, package).await?;
             return answer(HostState { pending_change, repair, ..state });
         }

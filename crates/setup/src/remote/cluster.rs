@@ -247,14 +247,7 @@ impl Cluster {
         given: &[NodeId],
         proposal: &mut Proposal,
     ) -> Result<Vec<NodeId>, Failure> {
-        let mut selected = given.to_vec();
-        for Node { node_id, host, .. } in self.dir.nodes.nodes.iter().filter(|_| given.is_empty()) {
-            if self.view.leader.is_none() || self.view.member(*node_id).is_some() {
-                selected.push(*node_id);
-            } else {
-                proposal.warnings.push(format!("{host} is skipped: server {node_id} is no member"));
-            }
-        }
+        let selected = if given.is_empty() { self.members(proposal) } else { given.to_vec() };
         let key = self.dir.cluster_key()?;
         let is_lost = self.installations().is_empty();
         for &node_id in &selected {
@@ -269,6 +262,19 @@ impl Cluster {
             }
         }
         proposal.check().map(|()| selected)
+    }
+
+    /// The listed servers that are members, or all of them if no leader can tell.
+    fn members(&self, proposal: &mut Proposal) -> Vec<NodeId> {
+        let mut members = Vec::new();
+        for Node { node_id, host, .. } in &self.dir.nodes.nodes {
+            if self.view.leader.is_none() || self.view.member(*node_id).is_some() {
+                members.push(*node_id);
+            } else {
+                proposal.warnings.push(format!("{host} is skipped: server {node_id} is no member"));
+            }
+        }
+        members
     }
 
     /// Rejects hosts that have another server. A host that answers and cannot be used, for example

@@ -75,18 +75,17 @@ fn certificate(plan: &ClusterPlan, args: &SetupArgs) -> Result<HostFiles, Failur
 fn earlier_nodes(plan: &ClusterPlan) -> Result<Nodes, Failure> {
     let nodes = config::read(&plan.out.join(NODES))?;
     let hosts: Vec<_> = nodes.nodes.iter().map(|node| node.host.as_str()).collect();
+    if nodes.cluster == plan.cluster && hosts == plan.hosts {
+        return Ok(nodes);
+    }
     let out = shell::path(&plan.out);
-    let text = if nodes.cluster != plan.cluster || hosts != plan.hosts {
-        format!(
-            "{out} was made for cluster {:?} on {}: repeat those options to continue it, change its \
+    let text = format!(
+        "{out} was made for cluster {:?} on {}: repeat those options to continue it, change its \
              hosts with `rustchat setup add` or `rustchat setup replace`, or choose another \
              directory for a new cluster with --out",
-            nodes.cluster,
-            hosts.join(",")
-        )
-    } else {
-        return Ok(nodes);
-    };
+        nodes.cluster,
+        hosts.join(",")
+    );
     Err(Failure::text(Kind::Refused, text))
 }
 
@@ -163,7 +162,7 @@ fn steps(plan: &ClusterPlan, hosts: &[Host]) -> Vec<String> {
         format!("Server {} on {}: {action}.", node.node_id, node.host)
     }));
     let is_new = hosts.iter().any(|host| !host.state.has_settings);
-    if let Some(acme) = plan.web.acme.as_ref().filter(|_| is_new) {
+    if is_new && let Some(acme) = &plan.web.acme {
         steps.push(format!("Order certificates from {acme}, accepting its terms of service."));
     }
     if plan.web.certificate == Certificate::Public {

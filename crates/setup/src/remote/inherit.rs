@@ -105,9 +105,7 @@ impl Inherited {
         }
         let Some(own) = own else { return };
         for file in self.files.values_mut() {
-            let text = encoding_rs::UTF_8.decode(&file.bytes).0;
-            let is_credential = urls.iter().flatten().any(|url| text.trim().starts_with(url));
-            if is_credential {
+            if others.iter().any(|other| other.has_store_url(file)) {
                 file.bytes = own.into();
             }
         }

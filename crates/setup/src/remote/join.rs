@@ -81,7 +81,7 @@ async fn run(
     let peers = cluster.hosts.iter().filter(|host| is_peer(host));
     let others: Vec<_> = peers.filter_map(|host| host.installation.clone()).collect();
     let member = others.iter().map(|it| it.node_id).find(|id| cluster.view.is_ready(*id));
-    let Some(member) = member.filter(|_| cluster.view.leader.is_some()) else {
+    let (Some(member), Some(_)) = (member, cluster.view.leader) else {
         let advice = "start the other servers, or run `rustchat setup recover`";
         let text = format!("no leader was found, so no server can join: {advice}");
         return Err(Failure::text(Kind::Unavailable, format!("{text}\n{}", cluster.view.table)));
@@ -118,7 +118,7 @@ async fn run(
 }
 
 fn check_cluster(view: &ClusterView, node_id: NodeId, is_running: bool, proposal: &mut Proposal) {
-    // An earlier run may have ended during one of its waits.
+    // An interrupted run leaves a server that answers, but is not finished.
     let is_finished = |server: &ServerView| {
         server.is_voter && view.is_settled && server.gateways == Gateways::Usable
     };

@@ -8,7 +8,7 @@ use rustchat_cli_core::config::{Node, StoreUrl};
 use rustchat_cli_core::machine::archive::PRIVATE;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What is known about the configuration of the servers.
+/// The servers' configurations, from the hosts, a backup or the cluster directory.
 pub(super) struct Known {
     /// The newest configurations, of at least one server.
     pub current: Vec<Installation>,

@@ -12,8 +12,7 @@ use super::waiting::{self, START_TIME};
 use crate::agent::survey;
 use crate::args::RebuildArgs;
 use crate::files::NODES;
-use crate::given_files::GivenFiles;
-use crate::given_files::read_store_url;
+use crate::given_files::{GivenFiles, read_store_url};
 use crate::protocol::{Chunk, ClusterView, Request};
 use rustchat_backup::Checked;
 use rustchat_chat::ids::NodeId;
@@ -147,7 +146,7 @@ pub(super) const FINAL_STEP: &str =
     "Check the certificates, and run the nightly backup on each server.";
 
 /// Checks the certificates and the nightly backups of these servers, and reports what is left to do.
-/// `left` is what the caller already knows of that.
+/// `left` has the caller's own items for that report.
 pub(super) async fn finish(
     cluster: &mut Cluster,
     node_ids: &[NodeId],

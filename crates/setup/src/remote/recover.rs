@@ -7,7 +7,7 @@ use super::latest::Known;
 use super::newcomer::{self, Newcomer};
 use super::proposal::{Proposal, interrupted};
 use super::rebuild::{self, Consequences};
-use super::survivors::{Survivors, is_merging};
+use super::survivors::{self, Survivors, is_merging};
 use super::waiting::{self, START_TIME};
 use crate::args::RecoverArgs;
 use crate::directory::ClusterDirectory;
@@ -108,7 +108,7 @@ fn votes(view: &ClusterView, node_id: NodeId) -> bool {
     view.server(node_id).is_some_and(|server| server.is_voter && server.has_leader)
 }
 
-/// An earlier run may have been interrupted in its last step.
+/// Whether the last step, which orders the certificates, has succeeded.
 fn is_complete(cluster: &Cluster) -> bool {
     cluster.hosts.iter().all(|host| cluster.view.has_usable_gateways(host.node.node_id))
 }
@@ -220,15 +220,7 @@ fn unconfirmed_loss(
             "the stopped servers turn out not to be a majority: run the command again".into(),
         ));
     }
-    let lost = history::lost(plans, best);
-    let is_accepted = lost.is_empty() || args.rebuild.partial_ok || !args.merge.is_empty();
-    Ok(best.history.as_ref().filter(|_| !is_accepted).map(|history| {
-        format!(
-            "{} were only on the lost servers. Name the newest backup with --merge FILE, or give \
-             them up with --partial-ok",
-            history.describe(lost)
-        )
-    }))
+    Ok(survivors::reject_shard_loss(history::lost(plans, best), args))
 }
 
 #[derive(Deserialize)]

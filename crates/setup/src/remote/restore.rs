@@ -62,9 +62,9 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
     let node_ids: Vec<_> = cluster.hosts.iter().map(|host| host.node.node_id).collect();
     let mut new =
         rebuild::newcomers(&mut cluster, &node_ids, &known, &args.rebuild, &mut proposal).await?;
-    proposal
-        .warnings
-        .extend(settings_warning.filter(|_| new.iter().any(|it| it.inherited.is_some())));
+    if new.iter().any(|it| it.inherited.is_some()) {
+        proposal.warnings.extend(settings_warning);
+    }
     keep_encrypting(&cluster.dir, &mut new);
     rebuild::warn_of_absent(&cluster, &mut proposal);
     newcomer::check_network(&mut cluster, &new, |_| false, &mut proposal).await?;

@@ -9,7 +9,7 @@ use rustchat_cli_core::outcome::Failure;
 use std::slice;
 use std::time::Duration;
 
-/// A server that an earlier run has left drained or stopped comes first, and the leader last.
+/// A server that an interrupted run has left drained or stopped comes first, and the leader last.
 pub(super) fn sort(hosts: &mut [Host], view: &ClusterView) {
     hosts.sort_by_key(|Host { node, .. }| {
         (view.is_ready(node.node_id), view.leader == Some(node.node_id))

@@ -18,7 +18,7 @@ use std::path::PathBuf;
 /// The servers with usable data of the latest generation.
 pub(super) struct Survivors {
     pub node_ids: BTreeSet<NodeId>,
-    /// An earlier run has recovered one server, and has not started it.
+    /// An interrupted run has recovered one server, and has not started it.
     pub is_resumed: bool,
     generation: u64,
     voters: BTreeSet<NodeId>,
@@ -77,8 +77,10 @@ impl Survivors {
             true => survivors.describe_start(&cluster.view, proposal),
             false => survivors.describe_recovery(cluster, args, proposal).await?,
         }
-        let merge = |file: &PathBuf| format!("Add missing history from {}.", file.display());
-        proposal.steps.extend(args.merge.iter().filter(|_| survivors.can_merge()).map(merge));
+        if survivors.can_merge() {
+            let merge = |file: &PathBuf| format!("Add missing history from {}.", file.display());
+            proposal.steps.extend(args.merge.iter().map(merge));
+        }
         Ok(survivors)
     }
 
@@ -141,17 +143,12 @@ impl Survivors {
                 lost.node_id
             ));
         }
-        if self.shards != Slots::ALL {
-            let text = format!(
-                "{} of {SLOTS} shards of the history were only on the lost servers",
-                (!self.shards).len()
-            );
-            if args.merge.is_empty() && !args.rebuild.partial_ok {
-                let advice = "name the newest backup with --merge FILE, or give them up for good with --partial-ok";
-                proposal.refusals.push(format!("{text}: {advice}"));
-            }
+        let lost_shards = !self.shards;
+        proposal.refusals.extend(reject_shard_loss(lost_shards, args));
+        if !lost_shards.is_empty() {
             proposal.warnings.push(format!(
-                "{text}. Their messages are lost, except those in a backup that you merge"
+                "{}. Their messages are lost, except those in a backup that you merge",
+                describe_loss(lost_shards)
             ));
         }
         for host in cluster.hosts.iter().filter(|host| self.node_ids.contains(&host.node.node_id)) {
@@ -171,6 +168,18 @@ impl Survivors {
         }
         Ok(())
     }
+}
+
+/// The error for a loss of shards that the options neither repair nor accept.
+pub(super) fn reject_shard_loss(lost: Slots, args: &RecoverArgs) -> Option<String> {
+    let is_accepted = lost.is_empty() || args.rebuild.partial_ok || !args.merge.is_empty();
+    let advice =
+        "name the newest backup with --merge FILE, or give them up for good with --partial-ok";
+    (!is_accepted).then(|| format!("{}: {advice}", describe_loss(lost)))
+}
+
+fn describe_loss(lost: Slots) -> String {
+    format!("{} of {SLOTS} shards of the history were only on the lost servers", lost.len())
 }
 
 /// A running server's data is known only from its status.

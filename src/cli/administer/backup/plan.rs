@@ -1,5 +1,5 @@
-//! How a backup is encrypted, compressed and copied: by flags, else by variables, else, with `--dir`,
-//! by the settings of this machine's server.
+//! Decides how a backup is encrypted, compressed and copied. Flags override variables. With `--dir`,
+//! the settings of this machine's server come last.
 
 use super::args::CreateArgs;
 use super::copy::CopyCommand;

@@ -74,7 +74,9 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
     }
     if args.read.json {
         let mut consequences = rolled_back(&checked, &state, &undone);
-        consequences.extend(link_advice(&target, &state).filter(|_| args.successor));
+        if args.successor {
+            consequences.extend(link_advice(&target, &state));
+        }
         return print_json_line(json!({
             "backup": document(file, &checked),
             "cluster": { "copy": !args.successor, "id": new.id.to_string(), "name": new.name },

@@ -1,4 +1,4 @@
-//! What is known about a setting, whatever the type of its value.
+//! The properties of a setting that do not depend on the type of its value.
 
 use crate::config::error::Origin;
 use crate::config::values::{Kind, switch};
@@ -75,7 +75,7 @@ impl Declaration {
         (self.kind != Kind::Switch).then_some(self.value_name)
     }
 
-    /// What the setting does, on one line.
+    /// A one-line description of the setting.
     pub fn description(&self) -> &'static str {
         self.doc.trim()
     }

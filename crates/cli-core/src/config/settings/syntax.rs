@@ -24,7 +24,7 @@ type Show<T> = fn(&T) -> String;
 /// Finds the value of a key, and records its errors.
 type Read<T> = fn(&mut Layers<'_>, &str) -> Option<Given<T>>;
 
-/// How a value is written.
+/// Parses and shows the values of one type.
 pub(super) struct Syntax<T> {
     pub kind: Kind,
     /// The name of the value in the help of a flag.

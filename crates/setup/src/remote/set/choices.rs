@@ -20,9 +20,9 @@ pub(super) struct WebChanges {
 impl WebChanges {
     pub(super) fn of(args: &SetArgs) -> Result<Self, Failure> {
         // As for `setup`, but a variable alone must not change a running cluster.
-        let variable = |name| {
-            let value = std::env::var(name).ok().filter(|value| !value.is_empty());
-            value.filter(|_| args.web == Some(Certificate::Acme))
+        let variable = |name| match args.web {
+            Some(Certificate::Acme) => std::env::var(name).ok().filter(|value| !value.is_empty()),
+            _ => None,
         };
         let roots =
             args.https_roots.clone().or(variable("RUSTCHAT_HTTPS_ROOTS").map(PathBuf::from));
@@ -43,9 +43,13 @@ impl WebChanges {
         let choose = |new: &Option<String>, old: &Option<String>| {
             new.clone().or(old.clone()).filter(|text| !text.is_empty())
         };
+        let name = match certificate {
+            Certificate::Off => None,
+            _ => choose(&self.name, &old.name),
+        };
         let plan = WebPlan {
             certificate,
-            name: choose(&self.name, &old.name).filter(|_| certificate != Certificate::Off),
+            name,
             push: self.push.unwrap_or(old.push),
             ..WebPlan::default()
         };

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use toml::Value;
 
-/// What the administrator has asked for.
+/// The changes that the options ask for.
 #[derive(Default)]
 pub(super) struct Wish {
     /// `None` returns a setting to its default.
@@ -37,7 +37,8 @@ impl Wish {
     pub(super) fn is_empty(&self) -> bool {
         self.settings.is_empty()
             && self.web == WebChanges::default()
-            && (self.discovery, &self.store) == (None, &None)
+            && self.discovery.is_none()
+            && self.store.is_none()
             && self.files.names().next().is_none()
             && self.certificate.is_empty()
     }
@@ -158,6 +159,9 @@ impl Edit {
     /// Warns of new values that may have a secret, if all users of the host can read the settings.
     pub(super) fn exposed_secrets(&self) -> Vec<String> {
         let file = self.after.files.get(&Path::new(CONFIG_DIR).join(SETTINGS));
+        if file.is_none_or(|file| file.mode != PUBLIC) {
+            return Vec::new();
+        }
         let is_exposed = |key: &&String| {
             let text = self.after.settings.get(*key).and_then(Value::as_str).unwrap_or_default();
             // A command that names a file in the configuration directory usually has its keys there.
@@ -165,13 +169,12 @@ impl Edit {
                 text.contains(['=', '@']) || (text.contains(' ') && !text.contains(CONFIG_DIR));
             may_have_secret && settings::declaration(key).is_some_and(|it| it.is_secret)
         };
-        let keys = self.changed_keys.iter().filter(|_| file.is_some_and(|it| it.mode == PUBLIC));
         let warning = |key| {
             format!(
                 "all users of the hosts can read {key} in {SETTINGS}: keep passwords and keys out of it"
             )
         };
-        keys.filter(is_exposed).map(warning).collect()
+        self.changed_keys.iter().filter(is_exposed).map(warning).collect()
     }
 
     fn set(&mut self, key: &str, value: Option<&Value>) -> Result<(), Failure> {
@@ -238,12 +241,11 @@ impl Edit {
                 None => self.refusals.push(format!("{key} is not set: add --web public")),
             }
         }
-        files.extend(
-            wish.own_certificate
-                .clone()
-                .filter(|_| web.certificate == Certificate::Own)
-                .map(|it| (web_certificate_file(), it)),
-        );
+        if web.certificate == Certificate::Own
+            && let Some(file) = &wish.own_certificate
+        {
+            files.push((web_certificate_file(), file.clone()));
+        }
         if let Some(roots) = &wish.web.https_roots {
             let name = text("https_roots").unwrap_or(HTTPS_ROOTS.to_owned());
             files.push((dir.join(name), HostFile::public(roots.clone().into())));
@@ -320,7 +322,8 @@ impl Edit {
 
     /// A flag or variable in a unit would silently win over the file.
     fn check_not_overridden(&mut self, key: &str) {
-        let (variable, flag) = (settings::variable(key), settings::flag(key));
+        let variable = settings::variable(key);
+        let flag = settings::flag(key);
         let overrides = |line: &str| {
             let mut words = line.split(|c: char| c.is_whitespace() || "=\"'".contains(c));
             words.any(|word| word == variable || word == flag)

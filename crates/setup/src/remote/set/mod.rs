@@ -15,8 +15,7 @@ use super::{checks, rolling};
 use crate::args::SetArgs;
 use crate::configuration::Installation;
 use crate::directory::ClusterDirectory;
-use crate::given_files::read_store_url;
-use crate::given_files::{GivenFiles, read_certificate};
+use crate::given_files::{GivenFiles, read_certificate, read_store_url};
 use crate::protocol::{ClusterView, Effect, Request, VERSION, Validation};
 use crate::values::LISTENERS;
 use crate::web::{Certificate, WebPlan};
@@ -55,30 +54,14 @@ pub(crate) async fn run(args: &SetArgs) -> Outcome {
             "--store-file names a database, which only one server may use: add --node ID",
         ));
     }
-    let mut edits = BTreeMap::new();
-    for host in cluster.hosts.iter().filter(|host| selected.contains(&host.node.node_id)) {
-        let Some(installation) = &host.installation else { continue };
-        let nodes = crate::nodes_text::parse(&installation.nodes)?;
-        let version = host.state.installed_version.as_deref().unwrap_or(VERSION);
-        let mut edit = Edit::of(installation, version, &nodes, &wish)?;
-        if host.state.has_newer_settings {
-            edit.activate_unchanged(&wish);
-        }
-        edits.insert(installation.node_id, edit);
-    }
+    let edits = edits(&cluster, &selected, &wish)?;
     print_differences(&cluster, &edits)?;
-    proposal
-        .warnings
-        .extend(edits.values().flat_map(|it| [it.exposed_secrets(), it.risks()].concat()));
+    for edit in edits.values() {
+        proposal.warnings.extend(edit.exposed_secrets());
+        proposal.warnings.extend(edit.risks());
+    }
     if wish.is_empty() {
-        for host in
-            cluster.hosts.iter_mut().filter_map(|it| it.state.pending_change.take().map(|_| it))
-        {
-            let advice = "run that `rustchat setup set` command again";
-            proposal
-                .warnings
-                .push(format!("{} has an interrupted change: {advice}", host.node.host));
-        }
+        set_interrupted_changes_aside(&mut cluster, &mut proposal);
     }
     if new_key.is_none() {
         cluster.check_backup_key(&mut proposal);
@@ -170,6 +153,35 @@ fn wish(args: &SetArgs, new_key: Option<&NewKey>) -> Result<Wish, Failure> {
         certificate: ["tls_cert", "tls_key"].into_iter().zip(certificate).collect(),
         own_certificate: None,
     })
+}
+
+fn edits(
+    cluster: &Cluster,
+    selected: &[NodeId],
+    wish: &Wish,
+) -> Result<BTreeMap<NodeId, Edit>, Failure> {
+    let mut edits = BTreeMap::new();
+    for host in cluster.hosts.iter().filter(|host| selected.contains(&host.node.node_id)) {
+        let Some(installation) = &host.installation else { continue };
+        let nodes = crate::nodes_text::parse(&installation.nodes)?;
+        let version = host.state.installed_version.as_deref().unwrap_or(VERSION);
+        let mut edit = Edit::of(installation, version, &nodes, wish)?;
+        if host.state.has_newer_settings {
+            edit.activate_unchanged(wish);
+        }
+        edits.insert(installation.node_id, edit);
+    }
+    Ok(edits)
+}
+
+/// A command that asks for no change only reports an interrupted one, and does not finish it.
+fn set_interrupted_changes_aside(cluster: &mut Cluster, proposal: &mut Proposal) {
+    for Host { node, state, .. } in &mut cluster.hosts {
+        if state.pending_change.take().is_some() {
+            let advice = "run that `rustchat setup set` command again";
+            proposal.warnings.push(format!("{} has an interrupted change: {advice}", node.host));
+        }
+    }
 }
 
 /// A new certificate, if the administrator chooses `--web own` or gives it another name.
