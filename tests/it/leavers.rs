@@ -2,9 +2,10 @@
 
 mod memory;
 
-use crate::harness::{Cluster, Stores, ends, over_every_store, texts};
+use crate::harness::{Cluster, Stores, Terminal, ends, over_every_store, texts};
 use serde_json::{Value, json};
 use std::fs;
+use std::time::Duration;
 
 over_every_store! {
     #[ignore = "slow: tests/all"]
@@ -13,6 +14,7 @@ over_every_store! {
     namesakes_and_renamed_people_keep_their_own_accounts,
 }
 
+const SOON: Duration = Duration::from_secs(20);
 const REFUSED: i32 = 5;
 const DATA: i32 = 65;
 const IO: i32 = 74;
@@ -192,6 +194,38 @@ fn a_match_by_the_user_name_alone_is_reported_and_the_advice_undoes_it() {
     let users = cluster.done(&words("user list"));
     let old = users.lines().find(|line| line.starts_with("jsmith.old")).unwrap();
     assert!(old.contains("disabled"), "{users}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_numbered_namesake_and_the_administrator_are_told_to_use_the_user_name() {
+    const PASSWORD: &str = "plum anchor violet stairs";
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let list = |rows: &str| {
+        fs::write(cluster.home().join("staff.csv"), format!("Name,Email,Password\n{rows}"))
+            .unwrap();
+    };
+    list("John Smith,jsmith@example.org,\n");
+    run(&cluster, NIGHTLY);
+    list(&format!("Jane Smith,jsmith@example.net,{PASSWORD}\nAnn Lee,ann@example.org,\n"));
+    for line in [&format!("{NIGHTLY} --dry-run"), NIGHTLY] {
+        let text = remarks(&cluster, line);
+        assert!(text.contains("send them their user names, too: jsmith2\n"), "{text}");
+    }
+
+    let server = cluster.address(1);
+    let laptop = cluster.person("laptop");
+    let mut terminal = Terminal::run(laptop.home(), words(&format!("chat --server {server}")));
+    for (question, answer) in [
+        ("Your user name", "jsmith@example.net"),
+        ("Log in as jsmith ", "yes"),
+        ("Password for jsmith:", PASSWORD),
+    ] {
+        terminal.wait_for(SOON, question);
+        terminal.keys(&format!("{answer}\r"));
+    }
+    terminal.wait_for(SOON, "is jsmith your user name? It may differ");
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn a_link_works_once_and_a_lost_list_is_made_again(stores: Stores) {
     assert!(!use_link(&cluster, "laptop", links(&first)[0]));
     let server = cluster.address(1).to_string();
     let guest = log_in(&cluster, "laptop", &["--user", "ann@example.org", "--server", &server]);
-    assert!(String::from_utf8_lossy(&guest.stderr).contains("your mail address"), "{guest:?}");
+    assert!(String::from_utf8_lossy(&guest.stderr).contains("give your user name"), "{guest:?}");
     assert!(log_in(&cluster, "laptop", &["--user", "ann", "--server", &server]).status.success());
     assert_eq!(cluster.done(&words("user list")).matches("no password yet").count(), 2);
 

@@ -96,6 +96,17 @@ test("only its form spends an imported user's link, which leads to the default r
   await becomes(() => late.text("main h1"), /^#ops/);
 });
 
+test("a user whose name is not in their email address is told to use the name", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const input = `user,email,password\njsmith2,jsmith@example.net,${CHOSEN}\n`;
+  await cluster.run(["user", "import", "-"], { input });
+  const tab = await Tab.open(t, await profile(t), cluster.url(1));
+  await tab.logIn("jsmith@example.net", CHOSEN);
+  await becomes(() => tab.text(".problem"), /Try your user name/);
+  await tab.logIn("jsmith2", CHOSEN);
+  await becomes(() => tab.text("main h1"), /^#ops/);
+});
+
 test("a password link is kept in a browser that is logged in", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const tab = await Tab.join(t, cluster, "alice");

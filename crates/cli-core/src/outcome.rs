@@ -113,7 +113,8 @@ impl From<rustchat_client_core::ClientError> for Failure {
             // The servers do not reveal whether a user exists.
             E::Refused(Refusal::BadCredentials) => ". New here? Add --register",
             E::NoCertificate { home, .. } if home.contains('.') => {
-                ". If that is your mail address, give only the part before the @"
+                ". If that is your mail address, give your user name instead. It is usually the \
+                 part before the @; your administrator can tell you"
             }
             E::Refused(Refusal::DeviceTaken) => {
                 ", who had this name before. `rustchat logout --user NAME` removes their data here"

@@ -142,6 +142,10 @@ pub(super) fn check_reserved(name: &str) -> Result<(), Failure> {
 /// The servers do not say whether a name exists, so ask the user whether to register it.
 async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> {
     let name = &config.account.name;
+    warn(&format!(
+        "is {name} your user name? It may differ from your email address: ask your administrator, \
+         and start again with --user NAME"
+    ));
     warn("forgot your password? Ask your administrator for a link, and paste that instead");
     let question =
         format!("No user {name} has this password. Register {name} as a new user (yes/no)? ");

@@ -213,6 +213,9 @@ export class LoginView {
       return "Nothing was removed. This link is used now: make a new one for another browser.";
     if (problem.code === Code.DEVICE_TAKEN)
       return "This browser was used with another account. Remove that first.";
+    // Servers take the part before the @ for the user name, which may be a namesake's.
+    if (problem.code === Code.BAD_CREDENTIALS && this.#name.value.includes("@"))
+      return "Wrong name or password. Try your user name, which may differ from your email address. Your administrator can tell you.";
     const isSpent = problem.code === Code.UNKNOWN_DEVICE && this.#mode === "link";
     return isSpent ? "This link is used or has expired. Make a new one." : problem.text;
   }

@@ -2,6 +2,7 @@
 
 use crate::cli::administer::print::print_secrets;
 use rustchat_admin_api::Answer;
+use rustchat_chat::name::UserName;
 use rustchat_cli_core::console::json::print;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
@@ -26,6 +27,14 @@ pub(super) struct Recipient {
     pub secret: String,
 }
 
+impl Recipient {
+    /// A login with an email address is for the user name before its `@`, which may be another's.
+    fn has_misleading_address(&self) -> bool {
+        self.email.contains('@')
+            && UserName::of_address(&self.email).is_none_or(|name| name.as_str() != self.user)
+    }
+}
+
 pub(super) struct Handout<'a> {
     pub has_links: bool,
     pub as_json: bool,
@@ -41,6 +50,7 @@ pub(super) struct Handout<'a> {
 impl Handout<'_> {
     /// Prints the result of a run that has made no secrets. The file is left alone.
     pub(super) fn print_plan(&self, text: &str) -> Outcome {
+        self.report_misleading_addresses();
         print(self.as_json, &self.document(text), &self.table()?)?;
         warn(text);
         Ok(End::Done)
@@ -84,6 +94,7 @@ impl Handout<'_> {
     }
 
     pub(super) fn deliver(&mut self, text: &str) -> Outcome {
+        self.report_misleading_addresses();
         let Some(file) = self.file else {
             let remedy = if self.has_links { RENEW } else { RESET };
             print_secrets(self.as_json, &self.document(text), &self.table()?, remedy)?;
@@ -126,6 +137,13 @@ impl Handout<'_> {
             }
         }
         Err(failure)
+    }
+
+    fn report_misleading_addresses(&self) {
+        let remark = "these users cannot log in with their email addresses, so send them their user \
+                      names, too";
+        let recipients = self.recipients.iter().filter(|it| it.has_misleading_address());
+        warn_about(remark, recipients.map(|recipient| recipient.user.as_str()));
     }
 
     fn write(&self, file: &Path) -> io::Result<()> {
