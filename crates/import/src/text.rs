@@ -3,7 +3,7 @@
 use super::budget::{Budget, CELL_BYTES, COLUMNS};
 use super::unreadable::Unreadable;
 use encoding_rs::Encoding;
-use rustchat_tui::encoding::guess;
+use rustchat_encoding::guess;
 
 /// The rarest in a name is first, and wins if several fit.
 const SEPARATORS: [u8; 4] = *b"\t;|,";
@@ -97,8 +97,8 @@ fn records(text: &str, separator: u8) -> Result<Vec<Record>, Unreadable> {
     Ok(all)
 }
 
-/// With a wrong separator, a stray quote may make one cell of the rest of the file. So a cell that is
-/// too long is only shortened here, and is an error if its table is the best.
+/// Cleans a cell and cuts it just above the size limit. With a wrong separator, a stray quote may
+/// make one cell of the rest of the file, so a long cell is an error only if its table is the best.
 fn bounded(cell: &str) -> String {
     let mut cell = cleaned(cell);
     cell.truncate(cell.ceil_char_boundary(CELL_BYTES + 1));

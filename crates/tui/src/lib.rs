@@ -9,7 +9,6 @@ mod cells;
 pub mod chat;
 pub mod dash;
 mod editor;
-pub mod encoding;
 mod input;
 pub mod keymap;
 mod paint;

@@ -1,9 +1,9 @@
 //! Turns the bytes of a file into the text that the viewer shows. These functions take long.
 
 use crate::chat::model::pager::Pager;
-use crate::encoding::decode_log;
 use encoding_rs::UTF_8;
 use flate2::bufread::MultiGzDecoder;
+use rustchat_encoding::decode_log;
 use std::borrow::Cow;
 use std::io::Read;
 

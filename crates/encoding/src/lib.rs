@@ -1,4 +1,6 @@
 //! Guesses the encoding of a file that does not declare one.
+//!
+//! Start at [`guess`]. [`decode_log`] also reads files that mix encodings.
 
 use chardetng::EncodingDetector;
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
@@ -17,7 +19,7 @@ pub fn guess(bytes: &[u8]) -> &'static Encoding {
 
 /// Decodes a log. Several programs may have written it, so lines in UTF-8 may stand between those
 /// in the returned encoding.
-pub(crate) fn decode_log(bytes: &[u8]) -> (String, &'static Encoding) {
+pub fn decode_log(bytes: &[u8]) -> (String, &'static Encoding) {
     let whole = |encoding: &'static Encoding| (encoding.decode(bytes).0.into_owned(), encoding);
     let guessed = guess(bytes);
     if [UTF_8, UTF_16LE, UTF_16BE].contains(&guessed) {
