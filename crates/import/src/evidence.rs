@@ -15,6 +15,7 @@ pub(super) enum Verdict {
     Different,
 }
 
+/// A person's status in a list. If a person has several rows, the greatest status counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Listing {
     /// Such as a guest, who gets no account but keeps one that was added by hand.
@@ -55,7 +56,7 @@ impl Entry {
             && self.has_full_name_of(user)
     }
 
-    /// A surname may change, but another given name means another person.
+    /// Whether the given names differ, which means another person. A surname may change.
     pub(super) fn has_other_given_name(&self, user: &UserEntry) -> bool {
         let is_same = self.identity.has_given_name_of(user).unwrap_or_else(|| {
             user.full_name.is_empty() || given_name(&self.full_name) == given_name(&user.full_name)
@@ -67,7 +68,7 @@ impl Entry {
         !self.identity.is_same(&other.identity).unwrap_or(self.full_name == other.full_name)
     }
 
-    /// For an account with the row's address. Companies give a leaver's address to a newcomer.
+    /// Judges an account with the row's address. Companies give a leaver's address to a newcomer.
     pub(super) fn judge_by_address(&self, user: &UserEntry, trusts_ids: bool) -> Verdict {
         if self.identity.is_confirmed {
             Verdict::Same
@@ -82,7 +83,7 @@ impl Entry {
         }
     }
 
-    /// For an account that has, or had, the row's user name.
+    /// Judges an account that has, or had, the row's user name.
     pub(super) fn judge_by_name(&self, user: &UserEntry, trusts_ids: bool) -> Verdict {
         let identity = &self.identity;
         let is_chosen = identity.naming == Naming::Chosen;

@@ -30,7 +30,7 @@ pub(super) enum IdColumn {
     RowNumbers,
 }
 
-/// The columns to add to `known`, the most reliable first.
+/// Returns the ID columns to add to `known`, the most reliable first.
 pub(super) fn find(table: &Table, known: &[Column]) -> Vec<Column> {
     let chosen = || known.iter().filter(|column| column.rank == Rank::Chosen);
     if chosen().any(|column| column.role == Role::Id) {
@@ -57,7 +57,7 @@ fn rank(title: &str) -> Option<Rank> {
     })
 }
 
-/// How far the first ID column can be trusted.
+/// Classifies the first ID column by how far it can be trusted.
 pub(super) fn kind(table: &Table, first: Option<&Column>) -> IdColumn {
     let Some(column) = first.filter(|it| it.rank == Rank::Guessed) else { return IdColumn::Named };
     let counts_from = |start: usize| {

@@ -1,4 +1,4 @@
-//! What a list says about who a person is, apart from their user name.
+//! A person's identity in a list: their IDs, email address and given name.
 //!
 //! Accounts store it as digests of the form `KIND:HASH`, so servers get no addresses or IDs. Changing
 //! how a digest is computed would make every stored one look like another person's.
@@ -14,7 +14,8 @@ const GIVEN_NAME: &str = "given";
 const ACCOUNT: &str = "user";
 const HASH_DIGITS: usize = 20;
 const TITLE_DIGITS: usize = 4;
-/// Leaves room for the other digests, and for the IDs of another directory.
+/// The most ID columns that are read. This leaves room for the other digests, and for the IDs of
+/// another directory.
 pub(super) const ID_COLUMNS: usize = 3;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,14 +23,14 @@ pub struct Identity {
     /// The most reliable is first.
     pub(super) ids: Vec<String>,
     pub(super) address: Option<String>,
-    /// Users edit their full names, so the list's own version is stored.
+    /// The first word of the full name. Users edit their full names, so the list's own version is stored.
     given_name: Option<String>,
     pub(super) naming: Naming,
-    /// `--same-person` names the row.
+    /// Whether `--same-person` names the row.
     pub(super) is_confirmed: bool,
 }
 
-/// Where a row's user name comes from.
+/// The source of a row's user name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Naming {
     /// From an address or a full name.
@@ -105,7 +106,7 @@ pub(super) fn is_renamed(user: &UserEntry) -> bool {
     compare([&digest(ACCOUNT, &user.name)], stored(user)) == Some(false)
 }
 
-/// The first kind that both sides have decides.
+/// Compares the digests of the first kind that both sides have.
 fn compare<'a>(own: impl IntoIterator<Item = &'a String>, other: &[String]) -> Option<bool> {
     own.into_iter().find_map(|own| Some(other.iter().find(|it| kind(it) == kind(own))? == own))
 }
@@ -122,7 +123,8 @@ fn hash(text: &str, digits: usize) -> String {
     blake3::hash(text.as_bytes()).to_hex().chars().take(digits).collect()
 }
 
-/// Each title is a kind of its own, because the IDs of two directories cannot be compared.
+/// Hashes an ID. Each title is a kind of its own, because the IDs of two directories cannot be
+/// compared.
 fn id_digest(title: &str, cell: &str) -> Option<String> {
     // A spreadsheet drops leading zeros, and rounds a long number to `1.1E+20`.
     let id = key(cell);

@@ -95,8 +95,8 @@ fn entries(rows: &[UserRow], sheet: &Sheet, rejected: Vec<Entry>) -> Vec<Entry> 
     entries
 }
 
-/// An ID or an address that rows with different user names share, such as a team's mailbox,
-/// identifies none of them.
+/// Removes the IDs and addresses that rows with different user names share, such as a team's
+/// mailbox. They identify nobody.
 fn forget_shared_keys(entries: &mut [Entry]) {
     let mut names = BTreeMap::new();
     let mut shared = BTreeSet::new();

@@ -20,7 +20,7 @@ pub(super) struct Owners<'a, 'e> {
     by_digest: BTreeMap<&'a String, Vec<&'a UserEntry>>,
     /// False if the IDs seem to be row numbers, which shift when a row is removed.
     trusts_ids: bool,
-    /// By the index of the entry.
+    /// The account that each entry claims, by the index of the entry.
     claims: BTreeMap<usize, Claim<'a>>,
     /// The entries that claim each account.
     claimants: BTreeMap<&'a str, Vec<usize>>,
@@ -61,7 +61,7 @@ impl<'a, 'e> Owners<'a, 'e> {
         self.claimants.get(user.name.as_str()).map_or(&[], Vec::as_slice)
     }
 
-    /// Of several accounts with the digest, the one that is most like the entry.
+    /// Finds the account with the digest. Of several, takes the one that is most like the entry.
     fn holder(&self, entry: &Entry, digest: &String) -> Option<&'a UserEntry> {
         self.by_digest.get(digest)?.iter().copied().max_by_key(|user| {
             let is_active = user.status == UserStatus::Active.word();
@@ -87,7 +87,7 @@ impl<'a, 'e> Owners<'a, 'e> {
         })
     }
 
-    fn open(&self) -> impl Iterator<Item = (usize, &'e Entry)> {
+    fn unmatched(&self) -> impl Iterator<Item = (usize, &'e Entry)> {
         self.entries.iter().enumerate().filter(|(index, _)| !self.claims.contains_key(index))
     }
 
@@ -110,7 +110,7 @@ impl<'a, 'e> Owners<'a, 'e> {
 
     fn match_keys(&mut self, judge: impl Fn(&Self, &Entry) -> Option<(&'a UserEntry, Verdict)>) {
         let mut found = BTreeMap::new();
-        for (index, entry) in self.open() {
+        for (index, entry) in self.unmatched() {
             if let Some((user, verdict)) = judge(self, entry) {
                 found.entry(&user.name).or_insert((user, Vec::new())).1.push((index, verdict));
             }
@@ -119,10 +119,10 @@ impl<'a, 'e> Owners<'a, 'e> {
     }
 
     fn match_names(&mut self, users: &'a [UserEntry]) {
-        let mut open = BTreeMap::<_, Vec<_>>::new();
-        for (index, entry) in self.open() {
+        let mut unmatched = BTreeMap::<_, Vec<_>>::new();
+        for (index, entry) in self.unmatched() {
             if let Some(name) = &entry.name {
-                open.entry(name.as_str()).or_default().push((index, entry));
+                unmatched.entry(name.as_str()).or_default().push((index, entry));
             }
         }
         let mut holders = BTreeMap::<_, usize>::new();
@@ -136,7 +136,7 @@ impl<'a, 'e> Owners<'a, 'e> {
             // A former name counts until somebody else has or had it, too.
             let former = user.former_names.iter().filter(|name| holders.get(name) == Some(&1));
             for name in std::iter::once(&user.name).chain(former.rev()) {
-                let rows = open.get(name.as_str()).into_iter().flatten();
+                let rows = unmatched.get(name.as_str()).into_iter().flatten();
                 let judged =
                     rows.map(|(index, it)| (*index, it.judge_by_name(user, self.trusts_ids)));
                 self.settle(user, judged.collect(), true);
@@ -161,6 +161,8 @@ impl<'a, 'e> Owners<'a, 'e> {
                 all.retain(passes);
             }
         };
+        // A sure match beats an unsure one. The other two tests only decide between different people,
+        // so that all rows of one person keep their claim.
         prefer(false, &|_, verdict| verdict == Verdict::Same);
         prefer(true, &|entry, _| entry.identity.is_confirmed);
         prefer(true, &|entry, _| name_words(&entry.full_name) == name_words(&account.full_name));
@@ -172,7 +174,7 @@ impl<'a, 'e> Owners<'a, 'e> {
         self.claimants.insert(&account.name, all.into_iter().map(|(index, _)| index).collect());
     }
 
-    /// What the list says about the account's owner. An active row outweighs an inactive one.
+    /// The status of the account's owner in the list. An active row outweighs an inactive one.
     pub(super) fn listing(&self, user: &UserEntry) -> Option<Listing> {
         self.claimants(user).iter().map(|index| self.entries[*index].listing).max()
     }

@@ -137,7 +137,7 @@ impl<'a> Person<'a> {
         })
     }
 
-    /// Whom a row with a problem means, if that can be told.
+    /// The entry for a row with a problem. `None` if the row has no user name, ID or address.
     pub(super) fn rejected(&self) -> Option<Entry> {
         let entry = Entry {
             line: self.record.line,

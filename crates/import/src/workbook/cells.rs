@@ -16,7 +16,7 @@ pub(super) struct Cells {
 }
 
 impl Cells {
-    /// The cells must come row by row, from left to right. Both are counted from 0.
+    /// Adds a cell. Cells must come row by row, from left to right. Rows and columns start at 0.
     pub(super) fn add(&mut self, row: usize, column: usize, text: &str) -> Result<(), Unreadable> {
         if text.len() > CELL_BYTES {
             return Err(Unreadable::TooLarge);

@@ -48,8 +48,8 @@ pub(super) fn read(bytes: &[u8], chosen: Option<&str>) -> Result<Vec<Worksheet>,
     Ok(sheets)
 }
 
-/// calamine stops reading a part before its checksum is compared, so a damaged file would give
-/// other names. It also holds all texts in memory.
+/// Checks the checksums and sizes of the archive's parts. calamine stops reading a part before its
+/// checksum is compared, so a damaged file would give other names. It also holds all texts in memory.
 fn check_archive(bytes: &[u8]) -> Result<(), Unreadable> {
     let mut archive = zip::ZipArchive::new(Cursor::new(bytes)).map_err(|_| Unreadable::Damaged)?;
     if archive.index_for_name("xl/workbook.bin").is_some() {

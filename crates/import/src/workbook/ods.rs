@@ -34,7 +34,7 @@ pub(super) fn read(bytes: &[u8], chosen: Option<&str>) -> Result<Vec<Worksheet>,
     content.sheets(chosen)
 }
 
-/// Empty if the part is missing.
+/// Reads the start of a part of the archive. Empty if the part is missing.
 fn start_of(archive: &mut Archive<'_>, name: &str) -> String {
     let mut bytes = Vec::new();
     if let Ok(part) = archive.by_name(name) {
@@ -52,7 +52,7 @@ fn attribute(tag: &BytesStart<'_>, name: &str) -> Result<Option<String>, Unreada
     Ok(Some(found.normalized_value(XmlVersion::Explicit1_0).map_err(damaged)?.into_owned()))
 }
 
-/// 1 if the attribute is missing.
+/// Reads a number of repetitions, which is 1 if the attribute is missing.
 fn count(tag: &BytesStart<'_>, name: &str) -> Result<usize, Unreadable> {
     let count = attribute(tag, name)?.map_or(Ok(1), |text| text.parse::<u32>()).map_err(damaged)?;
     Ok(count as usize)
@@ -101,7 +101,9 @@ impl<R: BufRead> Content<R> {
                 style = attribute(&tag, "style:name")?;
             } else if is(&tag, "style:table-properties") {
                 let is_hidden = attribute(&tag, "table:display")?.is_some_and(|it| it == "false");
-                hidden_styles.extend(style.take().filter(|_| is_hidden));
+                if is_hidden {
+                    hidden_styles.extend(style.take());
+                }
             } else if is(&tag, "table:table") {
                 let name = attribute(&tag, "table:name")?.unwrap_or_default();
                 let style = attribute(&tag, "table:style-name")?.unwrap_or_default();
@@ -133,9 +135,11 @@ impl<R: BufRead> Content<R> {
             let end = row + count(&tag, "table:number-rows-repeated")?;
             let runs = self.row()?;
             // Most sheets end with a million empty rows.
-            for row in (row..end).take_while(|_| !runs.is_empty()) {
-                for (columns, text) in &runs {
-                    columns.clone().try_for_each(|column| cells.add(row, column, text))?;
+            if !runs.is_empty() {
+                for row in row..end {
+                    for (columns, text) in &runs {
+                        columns.clone().try_for_each(|column| cells.add(row, column, text))?;
+                    }
                 }
             }
             row = end;

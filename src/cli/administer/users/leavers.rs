@@ -50,7 +50,9 @@ pub(super) async fn disable_despite_problems(
     args: &ImportArgs,
     plan: Plan,
 ) -> Result<String, Failure> {
-    if let Some(doubt) = plan.doubt.as_ref().filter(|_| !args.yes) {
+    if let Some(doubt) = &plan.doubt
+        && !args.yes
+    {
         return Ok(format!("nobody was added or disabled ({doubt})"));
     }
     Ok(match disable(args, plan).await?.disabled.len() {
