@@ -180,7 +180,9 @@ fn a_match_by_the_user_name_alone_is_reported_and_the_advice_undoes_it() {
     let dry_run = format!("{NIGHTLY} --dry-run");
     assert_eq!(run(&cluster, &dry_run)["unverified"], json!(["jsmith"]));
     let warning = remarks(&cluster, &dry_run);
-    for text in [&warning, &remarks(&cluster, NIGHTLY)] {
+    run(&cluster, "user reset-password jsmith --link");
+    let of_links = remarks(&cluster, "user links staff.csv --dry-run");
+    for text in [&warning, &of_links, &remarks(&cluster, NIGHTLY)] {
         assert!(text.contains("  jsmith: line 2 (\"Jane Smith\")\n"), "{text}");
     }
     assert_eq!(run(&cluster, NIGHTLY)["unverified"], json!([]));

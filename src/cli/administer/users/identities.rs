@@ -15,20 +15,20 @@ use rustchat_import::{Matches, Unverified};
 const USER_BYTES: usize =
     UserName::MAX + limits::IDENTITY_DIGESTS * (limits::IDENTITY_DIGEST_BYTES + 3) + 32;
 
-/// Names every account that a namesake may take over, since later imports cannot tell.
-pub(super) fn report_unverified(matches: &Matches) {
-    if matches.unverified.is_empty() {
+pub(super) const UNDO_ADVICE: &str = "run `rustchat user disable NAME` and `rustchat user rename \
+    NAME NAME.old`, then import the list again";
+
+/// Names every account that a namesake may take over. `advice` is for the case that one does.
+pub(super) fn report_unverified(accounts: &[Unverified], advice: &str) {
+    if accounts.is_empty() {
         return;
     }
     warn("warning: only the user name links these accounts to their rows. Check each of them:");
-    for Unverified { account, line, full_name } in &matches.unverified {
+    for Unverified { account, line, full_name } in accounts {
         let person = if full_name.is_empty() { String::new() } else { format!(" ({full_name:?})") };
         warn(&format!("  {account}: line {line}{person}"));
     }
-    warn(
-        "if a row is another person's, run `rustchat user disable NAME` and `rustchat user rename \
-         NAME NAME.old`, then import the list again",
-    );
+    warn(&format!("if a row is another person's, {advice}"));
 }
 
 pub(super) async fn store(

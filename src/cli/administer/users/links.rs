@@ -4,8 +4,8 @@
 use super::args::{LinksArgs, NamedArgs};
 use super::handout::{Handout, Recipient, warn_about};
 use super::requests::present_users;
-use super::sheet;
 use super::tables::needs_link;
+use super::{identities, sheet};
 use crate::cli::administer::print::print_secret;
 use rustchat_admin_api::users::{LinkTarget, Linked, LinksRequest, NewLink, UserEntry};
 use rustchat_admin_api::{PASSWORD_LINKS, Request};
@@ -122,10 +122,11 @@ pub(super) async fn renew(args: &LinksArgs) -> Outcome {
 
 async fn recipients(args: &LinksArgs) -> Result<Vec<Recipient>, Failure> {
     let mut addresses = BTreeMap::new();
+    let mut unverified = Vec::new();
     let sheet = args.file.as_ref().map(|file| sheet::read(file, &args.sheet)).transpose()?;
     let mut users = present_users(&args.call.admin).await?.0;
     if let Some((file, mut sheet)) = args.file.as_ref().zip(sheet) {
-        Matches::find(&mut sheet, &users, true);
+        unverified = Matches::find(&mut sheet, &users, true).unverified;
         let Sheet { rows, problems, .. } = sheet;
         // Of two people with one name, the wrong one could be sent the link.
         if let Some((line, problem)) = problems.first() {
@@ -145,6 +146,8 @@ async fn recipients(args: &LinksArgs) -> Result<Vec<Recipient>, Failure> {
         users.retain(|user| user.link_expires_at.is_none());
     }
     let recipients: Vec<_> = users.into_iter().filter(needs_link).map(recipient).collect();
+    unverified.retain(|it| recipients.iter().any(|recipient| recipient.user == it.account));
+    identities::report_unverified(&unverified, "do not send them that account's link");
     if args.file.is_some() {
         let unknown = recipients.iter().filter(|recipient| recipient.email.is_empty());
         warn_about("the file has no address for", unknown.map(|recipient| recipient.user.as_str()));

@@ -62,7 +62,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     if args.disable_missing || args.skip_existing {
         leavers::report_renamed(&plan);
     }
-    identities::report_unverified(&matches);
+    identities::report_unverified(&matches.unverified, identities::UNDO_ADVICE);
     let (mut rows, validated) = new_rows(args, &mut sheet, &present).await?;
     if !sheet.problems.is_empty() {
         let result = if !args.disable_missing {
