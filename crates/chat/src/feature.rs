@@ -85,6 +85,8 @@ pub enum Feature {
     BackupJob,
     /// See [`crate::rows::Account::identity`].
     Identities,
+    /// An invitation reaches another cluster even if its user counts as a member here.
+    RepeatedInvitations,
 }
 
 impl Feature {
@@ -102,7 +104,7 @@ impl Feature {
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
-            | Groups | SearchIndex | BackupJob | Identities => 8,
+            | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations => 8,
         })
     }
 }

@@ -84,6 +84,10 @@ fn authenticate(
         Some(link) if key == Some(link.key.into()) && link.is_trusted() => {
             Ok(AcceptedHello { link, features: hello.features })
         }
+        Some(link) if key == Some(link.key.into()) && link.is_open() => {
+            let text = "this cluster has stopped the link: its administrator can see why with `rustchat link list`";
+            Err(refused(LinkReason::NotTrusted, text))
+        }
         _ => {
             let text = "this cluster does not trust yours: its administrator can change that";
             Err(refused(LinkReason::NotTrusted, text))

@@ -55,6 +55,7 @@ impl State {
                     // An administrator adds a user who is already invited.
                     self.change_member(changes, id, user, before)?;
                     self.record_change(id, user, author.change);
+                    self.repeat_invitation(changes, id, user);
                     return Ok(());
                 }
             }
@@ -80,6 +81,27 @@ impl State {
             self.ensure_owner(changes, author, id, user);
         }
         Ok(())
+    }
+
+    /// A restore or recovery may have undone a removal here, but not in the user's own cluster. That
+    /// cluster ignores the invitation if the user is still a member there.
+    pub(crate) fn repeat_invitation(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        user: UserId,
+    ) {
+        let Some(number) = self.link_of(user).map(|link| link.number) else { return };
+        let is_shared = self.room(id).is_some_and(|room| room.row.shared.contains(&number));
+        if !is_shared || !self.supports(Feature::RepeatedInvitations) {
+            return;
+        }
+        self.export_settings_to(changes, id, number);
+        if user.number != 0 {
+            let update =
+                RoomUpdate::Role { user, role: RoomRole::Invited, answers: ChangeId::default() };
+            self.export_update(changes, number, id, update);
+        }
     }
 
     /// Checks whether users of another cluster can be invited to a room.

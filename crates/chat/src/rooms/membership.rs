@@ -45,6 +45,9 @@ impl State {
         // Check permissions first, even for a no-op: only moderators may learn who is banned.
         check(room, author.user.map(|own| room.role(own)), of_self, before, role)?;
         if is_unchanged {
+            if role == RoomRole::Invited {
+                self.repeat_invitation(changes, id, user);
+            }
             return Ok(());
         }
         let added_by = self.check_adding(author.user, room, user)?;

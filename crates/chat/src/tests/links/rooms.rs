@@ -261,14 +261,15 @@ fn a_guest_whose_removal_a_restore_has_undone_reads_only_after_a_new_invitation(
     east.pull_all(&west);
     assert_eq!((west.room().role(guest), east.room().role(guest)), (Member, RoomRole::None));
 
-    for role in [RoomRole::None, Invited] {
-        assert_eq!(west.set_role(1, guest, role), Ok(()));
-    }
+    assert_eq!(west.set_role(1, guest, Invited), Ok(()));
     east.pull_all(&west);
     assert_eq!(east.set_role(1, guest, Member), Ok(()));
     west.pull_all(&east);
     west.say(1, &["seen".to_owned()]);
+    // It does not disturb a member.
+    assert_eq!(west.set_role(1, guest, Invited), Ok(()));
     east.pull_all(&west);
+    assert_eq!((west.room().role(guest), east.room().role(guest)), (Member, Member));
     assert_eq!(east.texts(), ["seen"]);
 }
 
