@@ -5,8 +5,9 @@
 //! A server reports on the servers that it reaches, so a healthy cluster needs no further login.
 
 use super::http::{self, Endpoint};
-use super::ssh::SshLogin;
+use super::ssh::{SshLogin, is_full_screen};
 use super::tunnel::Tunnel;
+use crate::console::output::warn;
 use crate::machine::installed::Machine;
 use crate::outcome::{Failure, Kind};
 use rustchat_admin_api::{Empty, Request, STATUS};
@@ -17,7 +18,7 @@ use serde::de::IgnoredAny;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 
-/// Once a server has answered, a host that is down delays the command by this time.
+/// A host that is down delays the command by this time. The command itself waits longer for a host.
 const CONNECT_TIME: Duration = Duration::from_secs(4);
 const ANSWER_TIME: Duration = Duration::from_secs(10);
 
@@ -72,15 +73,12 @@ async fn check(tunnels: Vec<Tunnel>) -> Result<(), Failure> {
         tunnels.into_iter().partition(|tunnel| tunnel.is_left_behind);
     let left_behind: Vec<_> = left_behind.iter().map(|tunnel| tunnel.node_id).collect();
     let mut reports: Vec<Report> = Vec::new();
-    for mut tunnel in tunnels {
+    for tunnel in &tunnels {
         if reports.iter().any(|report| report.reaches(tunnel.node_id)) {
             continue;
         }
-        if !reports.is_empty() {
-            tunnel.connect_time = CONNECT_TIME;
-        }
+        let tunnel = tunnel.with_connect_time(CONNECT_TIME);
         let request = Request::get(STATUS, &Empty {});
-        // If no host answers, the command itself reports the reasons.
         if let Ok(document) = http::ask(&Endpoint::Ssh(tunnel), &request, ANSWER_TIME).await {
             reports.extend(Report::deserialize(document).ok());
         }
@@ -90,6 +88,15 @@ async fn check(tunnels: Vec<Tunnel>) -> Result<(), Failure> {
                     recovery or restore has left old servers behind. Run `rustchat setup recover` to \
                     stop those, or use the directory in which the recovery or restore ran";
         return Err(Failure::text(Kind::Refused, text));
+    }
+    let is_missing = |tunnel: &&Tunnel| !reports.iter().any(|it| it.reaches(tunnel.node_id));
+    let missing: Vec<_> = tunnels.iter().filter(is_missing).map(|it| it.host.as_str()).collect();
+    if !missing.is_empty() && !is_full_screen() {
+        warn(&format!(
+            "warning: no answer from {}. If someone has recovered or restored the cluster there, \
+             this command goes to the old cluster",
+            missing.join(", ")
+        ));
     }
     Ok(())
 }

@@ -147,7 +147,7 @@ impl Ssh {
 }
 
 /// The dashboard has the terminal in raw mode, where nothing else may print or ask.
-fn is_full_screen() -> bool {
+pub(super) fn is_full_screen() -> bool {
     tcgetattr(std::io::stdin()).is_ok_and(|mode| !mode.local_modes.contains(LocalModes::ISIG))
 }
 

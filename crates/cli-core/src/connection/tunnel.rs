@@ -22,7 +22,7 @@ static LAST: Mutex<Option<Session>> = Mutex::const_new(None);
 pub struct Tunnel {
     pub host: String,
     pub(super) node_id: NodeId,
-    pub(super) connect_time: Duration,
+    connect_time: Duration,
     login: SshLogin,
     /// The host may have been given to another cluster since.
     cluster_key: String,
@@ -53,6 +53,10 @@ impl Tunnel {
             cluster_key: key.clone(),
         };
         Ok(nodes.into_iter().map(to).collect())
+    }
+
+    pub(super) fn with_connect_time(&self, connect_time: Duration) -> Self {
+        Self { connect_time, ..self.clone() }
     }
 
     pub(super) async fn session(&self) -> Result<Session, Failure> {
