@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The parts changes, disasters, returns and shards of tests/packages/first-day, which sources this file.
+# The parts changes, disasters, returns, shards and database of tests/packages/first-day, which sources this file.
 # They run the manual's commands for settings, backup copies, a lost laptop, recovery and restore.
 # shellcheck disable=SC2016,SC2154 # the machines' shells expand their commands; first-day has the variables
 
@@ -139,6 +139,8 @@ backups_leave_the_hosts() {
     hosts on chat3 systemctl start rustchat-backup
     refused backup_copy_failed in_west rustchat status
     same "$(grep -c '^backup copy on' "$output")" 1
+    quietly in_west rustchat setup set --unset backup_copy --node 2 --yes
+    all_are_healthy_voters
     quietly in_west "$copy --yes"
     all_are_healthy_voters
 }
@@ -196,6 +198,13 @@ hosts_are_lost() {
     hook_works restored
 }
 
+new_host_lacks_the_copy_program() {
+    step "a replacement reports that it cannot copy its backups"
+    hosts empty chat4
+    refused 'still to do: .*rustchat-backup' in_west rustchat setup replace 1 --yes
+    grep -q 'Server 1 runs on chat4.example, and votes' "$output"
+}
+
 old_servers_come_back() {
     local port
     step "a recovery without two hosts, which come back"
@@ -215,6 +224,8 @@ old_servers_come_back() {
     refused 'has not joined since the recovery' in_west rustchat rooms add astray
     refused 'no leader was found' in_west rustchat setup replace 1 --yes
     refused 'no leader was found' hosts admin rustchat setup replace 1 --dir unaware --yes
+    quietly hosts admin 'cd unaware; rustchat rooms list'
+    grep -q 'warning: no answer from chat1.example' "$output"
     quietly in_west rustchat setup recover --yes
     grep -q 'Start server 1, which has the data of the last recovery' "$output"
     all_are_healthy_voters
@@ -271,6 +282,7 @@ part_disasters() {
     backups_leave_the_hosts
     majority_is_lost
     hosts_are_lost
+    new_host_lacks_the_copy_program
 }
 
 count_messages() {
@@ -296,4 +308,45 @@ part_shards() {
     grep -q 'sending its part of the history' "$output"
     all_are_healthy_voters
     same "$(count_messages)" "$before"
+}
+
+# set_store URL: changes the database URL of all servers.
+set_store() { in_west "echo '$1' >../store.url; rustchat setup set --store-file ../store.url --yes"; }
+
+part_database() {
+    local before url=mongodb://desk.example:27017
+    tests/support/provide 'a MongoDB server'
+    start_empty
+    rm -rf "$HOSTS/mongod" && mkdir "$HOSTS/mongod"
+    # It ends with the machines' network.
+    quietly hosts beside desk mongod --fork --bind_ip_all --nounixsocket --dbpath "$HOSTS/mongod" --logpath "$HOSTS/mongod.log"
+    on_servers "mkdir -p /etc/rustchat /etc/systemd/system/rustchat.service.d
+        (umask 077; echo $url >/etc/rustchat/store.url)"
+    from_manual ../reference/settings 'Database credentials under systemd' ini >"$HOSTS/drop-in"
+    on_servers "echo '$(<"$HOSTS/drop-in")' >/etc/systemd/system/rustchat.service.d/store.conf"
+    team_can_work
+    same "$(in_west rustchat status --json | jq -r '.nodes[].storage.kind' | uniq)" mongodb
+
+    step "a setting changes on servers whose database URL is a credential"
+    quietly in_west rustchat setup set audit_days=90 --yes
+    all_have audit_days 90
+
+    step "a wrong URL restarts nothing, and the right one is installed"
+    before=$(invocations)
+    refused 'nothing was changed' set_store mongodb://ann:sesame@desk.example:27017
+    same "$(grep -c sesame "$output" || true)" 0
+    refused 'another kind of store' set_store embedded
+    refused 'is empty' in_west "echo $url/other >../store.url; rustchat setup set --store-file ../store.url --node 1 --yes"
+    same "$(invocations)" "$before"
+    quietly set_store "$url/?appName=west"
+    same "$(on_servers 'cat /etc/rustchat/store.url; echo' | uniq)" "$url/?appName=west"
+    all_are_healthy_voters
+
+    step "a restore points to the databases that have outlived their hosts"
+    hosts empty "${servers[@]}"
+    refused 'server 1 has its data in a database on another machine' in_west rustchat setup restore ../nightly --yes
+    nothing_is_installed
+    quietly in_west rustchat setup restore ../nightly --skip-checks --move-aside --yes
+    all_are_healthy_voters
+    all_have audit_days 90
 }

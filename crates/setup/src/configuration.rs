@@ -6,7 +6,7 @@
 use crate::files::{
     BACKUP_SERVICE, BACKUP_TIMER, HostFile, HostFiles, NODES, SERVICE, SETTINGS, UNIT_CHANGES,
 };
-use crate::values::{Values, dotted};
+use crate::values::{COPY_SETTING, Values, dotted};
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::config::StoreUrl;
 use rustchat_cli_core::config::settings::{DEFAULT_FILE, declaration};
@@ -62,7 +62,7 @@ pub fn of_this_server() -> Option<Vec<u8>> {
 pub(crate) fn named_files(settings: &Values) -> Vec<PathBuf> {
     let text = |key: &str| settings.get(key)?.as_str();
     let is_separator = |c: char| c.is_whitespace() || "\"'=;&|<>()`".contains(c);
-    let words = text("backup_copy").unwrap_or_default().split(is_separator);
+    let words = text(COPY_SETTING).unwrap_or_default().split(is_separator);
     let of_copy = words.filter(|word| Path::new(word).parent() == Some(CONFIG_DIR.as_ref()));
     let keys = settings.keys().filter(|key| declaration(key).is_some_and(|it| it.is_file));
     let names = keys.filter_map(|key| text(key)).chain(of_copy);

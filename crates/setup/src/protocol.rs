@@ -68,6 +68,8 @@ pub(crate) enum Request {
     Authority,
     /// Answers with [`Validation`], and changes nothing.
     ValidateChange(Change),
+    /// Fails unless the server would find data in the database with this URL.
+    CheckDatabase(String),
     /// Writes the files, and keeps the previous ones until [`Self::CommitChange`].
     ApplyChange(Change),
     RollBackChange,
@@ -225,6 +227,8 @@ pub(crate) struct ClusterView {
     pub is_settled: bool,
     /// A server of an earlier version keeps the format of the data from rising.
     pub is_upgrading: bool,
+    /// The names of the federated clusters that this one trusts.
+    pub links: Vec<String>,
 }
 
 #[derive(Clone, Deserialize, Serialize)]

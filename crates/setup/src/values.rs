@@ -7,6 +7,8 @@ use std::net::IpAddr;
 /// A server's settings by their dotted keys, such as `log.level`.
 pub(crate) type Values = BTreeMap<String, toml::Value>;
 
+pub(crate) const COPY_SETTING: &str = "backup_copy";
+
 /// The settings with the address of a listener.
 pub(crate) const LISTENERS: [&str; 4] = ["web", "hooks", "irc", "admin"];
 

@@ -57,7 +57,7 @@ impl Unit {
     }
 
     /// The file with the store's URL, which systemd reads for the service.
-    pub(crate) fn store_credential(&self) -> Option<PathBuf> {
+    pub fn store_credential(&self) -> Option<PathBuf> {
         self.credentials().find(|(name, _)| *name == STORE_CREDENTIAL).map(|(_, file)| file)
     }
 

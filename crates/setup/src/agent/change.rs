@@ -8,13 +8,17 @@ use super::service::{output_of, stdout_of};
 use crate::configuration::{Installation, web_certificate_file};
 use crate::files::{HostFile, NODES, SETTINGS};
 use crate::protocol::{Change, Effect, Validation};
+use crate::values::COPY_SETTING;
 use rustchat_admin_api::backup_job::{CopySetting, JobReport};
 use rustchat_admin_api::{BACKUP_JOB, Request};
+use rustchat_cli_core::config::settings::STORE_CREDENTIAL;
 use rustchat_cli_core::connection::api;
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::machine::installed::{CONFIG_DIR, Machine, PROGRAM};
+use rustchat_cli_core::machine::unit::Unit;
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_cli_core::shared_args::AdminArgs;
+use rustchat_cli_core::stores;
 use rustchat_net::tls::WEB_FILE;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -24,6 +28,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 const JOURNAL: &str = "setup-change.json";
+/// The directory in the stage that stands in for the credentials of systemd.
+const CREDENTIALS: &str = ".credentials";
 
 #[derive(Default, Deserialize, Serialize)]
 struct Journal {
@@ -86,7 +92,7 @@ pub(super) fn commit() -> Result<(), Failure> {
 
 /// Tells the server that `backup_copy` was removed on purpose. Otherwise it counts as lost.
 pub(super) async fn forget_removed_copy() -> Result<(), Failure> {
-    if Installation::read()?.settings.contains_key("backup_copy") {
+    if Installation::read()?.settings.contains_key(COPY_SETTING) {
         return Ok(());
     }
     let report = JobReport { copy_setting: Some(CopySetting::Off), ..JobReport::default() };
@@ -99,16 +105,36 @@ pub(super) async fn validate(change: &Change) -> Result<Validation, Failure> {
     let parent = Path::new(CONFIG_DIR).parent().unwrap_or(Path::new("/"));
     let stage = tempfile::Builder::new().prefix("rustchat-check.").tempdir_in(parent)?;
     link_entries(CONFIG_DIR.as_ref(), stage.path())?;
+    // The binary looks for the unit's credential only if it reads the real settings.
+    let credential = Unit::installed().and_then(|unit| unit.store_credential());
+    let staged_credential = stage.path().join(CREDENTIALS).join(STORE_CREDENTIAL);
+    fs::create_dir(stage.path().join(CREDENTIALS))?;
+    credential.iter().try_for_each(|file| symlink(file, &staged_credential))?;
     let before = check(stage.path()).await?;
     for (path, file) in &change.files {
-        let Ok(relative) = path.strip_prefix(CONFIG_DIR) else { continue };
-        let staged = stage.path().join(relative);
-        remove(&staged)?;
-        write(&staged, file.as_ref())?;
+        let in_stage = path.strip_prefix(CONFIG_DIR).ok().map(|name| stage.path().join(name));
+        let as_credential = (credential.as_ref() == Some(path)).then(|| staged_credential.clone());
+        for staged in in_stage.into_iter().chain(as_credential) {
+            remove(&staged)?;
+            write(&staged, file.as_ref())?;
+        }
     }
     let mut after = check(stage.path()).await?;
     after.warnings.retain(|warning| !before.warnings.contains(warning));
     Ok(after)
+}
+
+/// Fails unless the URL leads to a database with data, before a server is restarted with it.
+pub(super) async fn check_database(url: String) -> Result<(), Failure> {
+    let machine = Machine::find(None)?;
+    let nodes = machine.nodes()?;
+    let node_id = machine.own(&nodes, None)?.node_id;
+    if stores::is_database_empty(url, &nodes, node_id).await? {
+        return Err(Failure::config(
+            "the database of --store-file is empty, and no data is moved to it: correct the URL",
+        ));
+    }
+    Ok(())
 }
 
 /// Fills `stage` with links to the files in `dir` and in its directory of keys.
@@ -129,8 +155,10 @@ fn link_entries(dir: &Path, stage: &Path) -> io::Result<()> {
 
 async fn check(stage: &Path) -> Result<Validation, Failure> {
     let file = stage.join(SETTINGS);
-    let args = ["config", "check", "--json", "--config", &file.to_string_lossy()];
-    let json = stdout_of(PROGRAM, args).await?.replace(&*stage.to_string_lossy(), CONFIG_DIR);
+    let credentials = format!("CREDENTIALS_DIRECTORY={}", stage.join(CREDENTIALS).display());
+    let args =
+        [&credentials, PROGRAM, "config", "check", "--json", "--config", &file.to_string_lossy()];
+    let json = stdout_of("env", args).await?.replace(&*stage.to_string_lossy(), CONFIG_DIR);
     serde_json::from_str(&json).map_err(|why| {
         Failure::config(format!("`rustchat config check --json` gave no result: {why}"))
     })

@@ -91,6 +91,7 @@ async fn execute(
         Request::Restart => service::restart().await?,
         Request::Authority => return answer(disk::authority()?),
         Request::ValidateChange(change) => return answer(change::validate(&change).await?),
+        Request::CheckDatabase(url) => change::check_database(url).await?,
         Request::ApplyChange(change) => change::apply(change).await?,
         Request::RollBackChange => change::roll_back().await?,
         Request::CommitChange => change::commit()?,

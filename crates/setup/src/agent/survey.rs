@@ -13,7 +13,7 @@ use rustchat_report::reason::Reason;
 use rustchat_report::shards::is_settled;
 use rustchat_report::table::table;
 use rustchat_report::{NodeReport, health};
-use rustchat_wire::code::{GatewayFault, GatewayState, Role};
+use rustchat_wire::code::{GatewayFault, GatewayState, LinkTrust, Role};
 use rustchat_wire::status::{MemberView, Status};
 use std::time::Duration;
 
@@ -67,9 +67,15 @@ fn view(all: &[NodeReport], cluster: Option<ClusterId>) -> ClusterView {
         // It cannot settle while a further member is lost. A recovery makes those learners.
         is_settled: is_settled(&rows) || members.iter().any(is_lost),
         is_upgrading: leader.is_some_and(|leader| leader.format < leader.known_format),
+        links: leader.map(trusted_links).unwrap_or_default(),
         members,
         servers,
     }
+}
+
+fn trusted_links(leader: &Status) -> Vec<String> {
+    let trusted = leader.clusters.iter().filter(|link| link.trust == LinkTrust::Trusted);
+    trusted.map(|link| link.name.clone()).collect()
 }
 
 fn member(member: &MemberView) -> Member {

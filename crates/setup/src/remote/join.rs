@@ -5,13 +5,15 @@ use super::cluster::Cluster;
 use super::host::Host;
 use super::inherit::{Overrides, inherit};
 use super::newcomer::{self, Newcomer};
-use super::proposal::{Proposal, interrupted};
+use super::proposal::{Proposal, interrupted, warn_lines};
 use super::{checks, waiting};
 use crate::args::{AddServerArgs, JoinArgs, ReplaceArgs};
+use crate::configuration::Installation;
 use crate::directory::ClusterDirectory;
 use crate::given_files::read_store_url;
 use crate::nodes_text;
 use crate::protocol::{ClusterView, Gateways, ServerView, VERSION};
+use crate::values::COPY_SETTING;
 use rustchat_chat::ids::NodeId;
 use rustchat_cli_core::console::output::{print_text, warn};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
@@ -114,7 +116,20 @@ async fn run(
     cluster.save().await?;
     waiting::for_gateways(cluster.front(|host| host.node.node_id == node_id)).await?;
     newcomer::name_problems(&cluster).await.iter().for_each(|problem| warn(problem));
-    print_text(&format!("\nServer {node_id} runs on {host}, and votes."))
+    print_text(&format!("\nServer {node_id} runs on {host}, and votes."))?;
+    test_backup_copy(cluster.host(node_id)?).await
+}
+
+/// The copy command may need a program that the new host lacks.
+async fn test_backup_copy(host: &mut Host) -> Outcome {
+    let copies = |it: &Installation| it.has_backup_timer && it.settings.contains_key(COPY_SETTING);
+    if host.installation.as_ref().is_some_and(copies)
+        && let Err(why) = host.test_backup().await
+    {
+        warn_lines(&format!("still to do: {why}"));
+        return Ok(End::Degraded);
+    }
+    Ok(End::Done)
 }
 
 fn check_cluster(view: &ClusterView, node_id: NodeId, is_running: bool, proposal: &mut Proposal) {

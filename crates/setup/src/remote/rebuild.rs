@@ -11,6 +11,7 @@ use super::proposal::{Proposal, warn_lines};
 use super::waiting::{self, START_TIME};
 use crate::agent::survey;
 use crate::args::RebuildArgs;
+use crate::configuration::Installation;
 use crate::files::NODES;
 use crate::given_files::{GivenFiles, read_store_url};
 use crate::protocol::{Chunk, ClusterView, Request};
@@ -117,6 +118,27 @@ pub(super) async fn newcomers(
     let kept = all.iter().filter(|it| it.inherited.is_none() && !args.file.is_empty());
     proposal.warnings.extend(kept.map(|it| Newcomer::ignored(&it.node.host, "--file")));
     Ok(all)
+}
+
+/// The database of a lost server may have survived it, and then nothing needs to be given up.
+pub(super) fn check_databases<'a>(
+    lost: impl Iterator<Item = &'a Installation>,
+    proposal: &mut Proposal,
+) {
+    for server in lost.filter(|it| it.database.as_deref().is_some_and(|url| !is_local(url))) {
+        proposal.failed_checks.push(format!(
+            "server {} has its data in a database on another machine. If that still works, install \
+             the server by hand with the same URL instead: see docs/admin/mongodb.md",
+            server.node_id
+        ));
+    }
+}
+
+/// Whether a database is on its server's host, and so is lost with it.
+fn is_local(url: &str) -> bool {
+    let authority = url.split('/').nth(2).unwrap_or_default();
+    let address = authority.rsplit('@').next().unwrap_or_default();
+    ["localhost", "127.", "[::1]", "%2F"].iter().any(|start| address.starts_with(start))
 }
 
 pub(super) fn warn_of_absent(cluster: &Cluster, proposal: &mut Proposal) {

@@ -11,7 +11,7 @@ use crate::args::RestoreArgs;
 use crate::configuration::{Installation, Snapshot};
 use crate::directory::ClusterDirectory;
 use crate::nodes_text;
-use crate::protocol::{Repair, Request};
+use crate::protocol::{ClusterView, Repair, Request};
 use rustchat_backup::Checked;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::time::rfc3339;
@@ -56,6 +56,7 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
             .await?;
     }
     let installed = cluster.installations();
+    let installed_ids: Vec<_> = installed.iter().map(|it| it.node_id).collect();
     if installed.iter().any(|it| cluster.view.is_ready(it.node_id)) {
         known.current = installed;
     }
@@ -64,6 +65,10 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
         rebuild::newcomers(&mut cluster, &node_ids, &known, &args.rebuild, &mut proposal).await?;
     if new.iter().any(|it| it.inherited.is_some()) {
         proposal.warnings.extend(settings_warning);
+    }
+    if progress.is_none() {
+        let is_lost = |server: &&Installation| !installed_ids.contains(&server.node_id);
+        rebuild::check_databases(known.all().iter().filter(is_lost), &mut proposal);
     }
     keep_encrypting(&cluster.dir, &mut new);
     rebuild::warn_of_absent(&cluster, &mut proposal);
@@ -91,12 +96,26 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
             cluster.host(first)?.rustchat("push resume").await?;
         }
         newcomer::admit(&mut cluster, &new[1..], first, with_backups).await?;
-        let left = undone.iter().map(|change| format!("repeat this change: {change}")).collect();
+        let left = left_to_do(&undone, &cluster.host(first)?.survey().await?, args);
         let end = rebuild::finish(&mut cluster, &node_ids, left).await?;
         warn(rebuild::ACCESS_REMINDER);
         cluster.host(first)?.execute(Request::RecordRepair(None)).await.map(|()| end)
     };
     Box::pin(execute).await.map_err(interrupted)
+}
+
+fn left_to_do(undone: &[String], view: &ClusterView, args: &RestoreArgs) -> Vec<String> {
+    let mut left: Vec<_> =
+        undone.iter().map(|change| format!("repeat this change: {change}")).collect();
+    for name in &view.links {
+        left.push(format!(
+            "ask the administrator of {name} to trust this cluster again: see \"Restored clusters\" in docs/admin/links.md"
+        ));
+    }
+    if args.keep_push_paused {
+        left.push("if push is on, nobody is paged until you run `rustchat push resume`".to_owned());
+    }
+    left
 }
 
 /// Finds the latest configuration, and takes the list of hosts from it. Also returns a warning

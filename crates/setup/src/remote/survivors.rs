@@ -134,15 +134,8 @@ impl Survivors {
              sent, and revoked access. If one of those disks can still be read, bring it back instead",
             listed(self.voters.difference(&self.node_ids))
         ));
-        let lost =
-            cluster.dir.saved.servers.iter().filter(|it| !self.node_ids.contains(&it.node_id));
-        for lost in lost.filter(|it| it.database.as_deref().is_some_and(|url| !is_local(url))) {
-            proposal.failed_checks.push(format!(
-                "server {} has its data in a database on another machine. If that still works, \
-                 install the server by hand with the same URL instead: see docs/admin/mongodb.md",
-                lost.node_id
-            ));
-        }
+        let saved = cluster.dir.saved.servers.iter();
+        rebuild::check_databases(saved.filter(|it| !self.node_ids.contains(&it.node_id)), proposal);
         let lost_shards = !self.shards;
         proposal.refusals.extend(reject_shard_loss(lost_shards, args));
         if !lost_shards.is_empty() {
@@ -204,13 +197,6 @@ async fn data(host: &mut Host, view: &ClusterView) -> Result<Option<Data>, Failu
         voters,
         shards: history::held_slots(&plan),
     }))
-}
-
-/// Whether a database is on its server's host, and so is lost with it.
-fn is_local(url: &str) -> bool {
-    let authority = url.split('/').nth(2).unwrap_or_default();
-    let address = authority.rsplit('@').next().unwrap_or_default();
-    ["localhost", "127.", "[::1]", "%2F"].iter().any(|start| address.starts_with(start))
 }
 
 fn listed<'a>(node_ids: impl IntoIterator<Item = &'a NodeId>) -> String {

@@ -20,7 +20,7 @@ use layers::Layers;
 pub use sources::{DEFAULT_FILE, Sources};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-pub(crate) use store::STORE_CREDENTIAL;
+pub use store::STORE_CREDENTIAL;
 pub use syntax::LogFormat;
 pub use table::{BackupSettings, DECLARATIONS, LogSettings, PushSettings, Settings};
 

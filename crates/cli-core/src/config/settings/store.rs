@@ -6,7 +6,7 @@ use crate::config::store_url::StoreUrl;
 use std::path::{Path, PathBuf};
 
 /// The systemd credential with the database URL.
-pub(crate) const STORE_CREDENTIAL: &str = "store";
+pub const STORE_CREDENTIAL: &str = "store";
 
 /// The database URL from `store`, the first line of `store_file`, or the systemd credential.
 pub(super) fn url(layers: &mut Layers<'_>) -> Option<Given<StoreUrl>> {

@@ -32,7 +32,7 @@ pub(super) fn between(all: &[Installation], reference: &Node) -> Vec<String> {
         };
         let describe = |(first, hosts): (&Installation, String)| match first.files.get(path) {
             Some(_) => format!("one version on {hosts}"),
-            None => format!("missing on {hosts}"),
+            None => format!("missing or unused on {hosts}"),
         };
         let groups: Vec<_> = groups(all, contents).into_iter().map(describe).collect();
         let line = || format!("{}: {}", path.display(), groups.join("; "));
@@ -86,7 +86,7 @@ mod tests {
         assert!(lines[1].starts_with("https_proxy") && !lines[1].contains("sesame"));
         assert_eq!(
             lines[2],
-            "/etc/x.conf: one version on c1.example; missing on c2.example, c3.example"
+            "/etc/x.conf: one version on c1.example; missing or unused on c2.example, c3.example"
         );
     }
 }

@@ -8,10 +8,10 @@ use crate::protocol::{Change, Effect};
 use crate::remote::backup_key;
 use crate::remote::inherit::OWN_STORE;
 use crate::settings_text;
-use crate::values::{Values, quoted, shown};
+use crate::values::{COPY_SETTING, Values, quoted, shown};
 use crate::web::{Certificate, WebPlan};
 use rustchat_cli_core::config::settings::{self, Applies};
-use rustchat_cli_core::config::{Nodes, secrets};
+use rustchat_cli_core::config::{Nodes, StoreUrl, secrets};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_cli_core::outcome::Failure;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +53,8 @@ pub(super) struct Edit {
     pub lines: Vec<String>,
     pub refusals: Vec<String>,
     pub changed_keys: BTreeSet<String>,
+    /// The URL of the server's database, if it changes.
+    pub new_database: Option<String>,
 }
 
 impl Edit {
@@ -69,6 +71,7 @@ impl Edit {
             lines: Vec::new(),
             refusals: Vec::new(),
             changed_keys: BTreeSet::new(),
+            new_database: None,
         };
         let old = WebPlan::of(before);
         let new = wish.web.applied_to(&old);
@@ -99,6 +102,9 @@ impl Edit {
         {
             edit.put(path, None, Effect::of(Applies::NextBackup));
         }
+        if settings.get(COPY_SETTING) == Some(&None) && is_known(COPY_SETTING, version) {
+            edit.stop_expecting_copies();
+        }
         edit.put_files(wish, &new);
         if let Some(port) = wish.discovery.filter(|port| *port != nodes.discovery) {
             edit.lines.push(format!("discovery: {} -> {port}", nodes.discovery));
@@ -110,6 +116,14 @@ impl Edit {
         let touched = before.files.iter().filter(|(path, _)| edit.change.files.contains_key(*path));
         edit.change.expected = touched.map(|(path, file)| (path.clone(), file.clone())).collect();
         Ok(edit)
+    }
+
+    /// The setting may be gone already, and the server then reports that as a failed copy.
+    fn stop_expecting_copies(&mut self) {
+        if self.changed_keys.insert(COPY_SETTING.to_owned()) {
+            self.lines.push(format!("{COPY_SETTING}: stays unset, and no copies are expected"));
+            self.change.effect = self.change.effect.and(Effect::of(Applies::NextBackup));
+        }
     }
 
     /// For a server that may not have read its file: a value may be there, and not be in force.
@@ -144,7 +158,7 @@ impl Edit {
             ("backup_recipients", Some(Value::Array(keys))) if keys.is_empty() => {
                 Some("the nightly backups and their copies will not be encrypted")
             }
-            ("backup_copy", _) if !is_on(key) => Some("the nightly backups will stay on the hosts"),
+            (COPY_SETTING, _) if !is_on(key) => Some("the nightly backups will stay on the hosts"),
             ("copies", Some(Value::Integer(1))) => {
                 Some("with one copy, a lost disk loses messages")
             }
@@ -233,7 +247,7 @@ impl Edit {
         let restart = Effect::of(Applies::Restart);
         let dir = Path::new(CONFIG_DIR);
         let text = |key: &str| self.after.settings.get(key)?.as_str().map(str::to_owned);
-        let copy_command = text("backup_copy").unwrap_or_default();
+        let copy_command = text(COPY_SETTING).unwrap_or_default();
         let mut files = Vec::new();
         for (key, file) in &wish.certificate {
             match text(key) {
@@ -284,6 +298,12 @@ impl Edit {
         if self.after.database.as_deref() == Some(url) {
             return Vec::new();
         }
+        let is_database = matches!(StoreUrl::parse(url), Ok(StoreUrl::Mongo(_)));
+        if is_database != self.after.database.is_some() {
+            let text = "--store-file names another kind of store, and moves no data: restore a backup into that store instead";
+            self.refusals.push(text.to_owned());
+        }
+        self.new_database = is_database.then(|| url.to_owned());
         self.lines.push(format!("store: -> {}", secrets::shown(url)));
         let holders = self.after.files.iter().filter(|(_, file)| self.after.has_store_url(file));
         let holders: Vec<_> = holders.map(|(path, _)| path.clone()).collect();

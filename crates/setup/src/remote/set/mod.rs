@@ -17,7 +17,7 @@ use crate::configuration::Installation;
 use crate::directory::ClusterDirectory;
 use crate::given_files::{GivenFiles, read_certificate, read_store_url};
 use crate::protocol::{ClusterView, Effect, Request, VERSION, Validation};
-use crate::values::LISTENERS;
+use crate::values::{COPY_SETTING, LISTENERS};
 use crate::web::{Certificate, WebPlan};
 use choices::WebChanges;
 use edit::{Edit, Wish};
@@ -267,6 +267,10 @@ async fn check(
             proposal.refusals.push(about(&format!("changing \"data\" moves no data: {advice}")));
         }
     }
+    if let Some(url) = &edit.new_database {
+        let result = host.execute(Request::CheckDatabase(url.clone())).await;
+        proposal.failed_checks.extend(result.err().map(|why| why.to_string()));
+    }
     check_ports(host, edit, proposal).await
 }
 
@@ -319,7 +323,7 @@ fn plan<'a>(
     let changes =
         |edit: &Edit, keys: &[&str]| keys.iter().any(|key| edit.changed_keys.contains(*key));
     let changes_transport = pairs.iter().any(|(_, edit)| changes(edit, &["insecure_plain"]));
-    let changes_copy_command = pairs.iter().any(|(_, edit)| changes(edit, &["backup_copy"]));
+    let changes_copy_command = pairs.iter().any(|(_, edit)| changes(edit, &[COPY_SETTING]));
     let is_all_at_once = !restarted.is_empty() && (view.leader.is_none() || changes_transport);
     let orders_certificates = pairs.iter().any(|(host, edit)| {
         let is_changed = changes(edit, &["acme", "web", "web_urls", "https_roots"]);
