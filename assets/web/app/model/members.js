@@ -111,7 +111,8 @@ export async function invite(chat, conversation, names) {
 export async function inviteUser(chat, { id }, { user, name }, members) {
   const isIn = members.some((member) => member.name === name && isPresent(member));
   // After a restore, a member from another cluster may be out of the room there.
-  if (!isIn || name.includes("@")) await chat.changeRoom(id, { role: { user, role: Role.INVITED } });
+  if (!isIn || name.includes("@"))
+    await chat.changeRoom(id, { role: { user, role: Role.INVITED } });
   return !isIn;
 }
 
