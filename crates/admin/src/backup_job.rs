@@ -130,8 +130,8 @@ async fn replicate_once(admin: &AdminServices) -> io::Result<()> {
 }
 
 async fn replicate_recipients(admin: &AdminServices, keys: &[String]) -> bool {
-    let command = Command::SetBackupRecipients(keys.to_vec());
-    commit_unless(admin, &[command], |chat| chat.meta().backup_recipients == keys).await
+    let is_applied = |chat: &Chat| (chat.meta().backup_recipients == keys).then_some(Ok(()));
+    commit(&admin.server, &[Command::SetBackupRecipients(keys.to_vec())], is_applied).await.is_ok()
 }
 
 /// Turning copying off also forgets the removed servers, which cannot do that themselves.
@@ -143,18 +143,9 @@ async fn replicate_copying(admin: &AdminServices, is_on: bool) -> bool {
     }
     let commands: Vec<_> =
         node_ids.iter().map(|&node_id| Command::SetBackupCopying { node_id, is_on }).collect();
-    let is_applied =
-        |chat: &Chat| node_ids.iter().all(|id| chat.meta().backup_copiers.contains(id) == is_on);
-    commit_unless(admin, &commands, is_applied).await
-}
-
-/// Returns whether the state has the change.
-async fn commit_unless(
-    admin: &AdminServices,
-    commands: &[Command],
-    is_applied: impl Fn(&Chat) -> bool + Send + Sync,
-) -> bool {
-    let server = &admin.server;
-    server.state.read(|r| is_applied(&r.state))
-        || commit(server, commands, |chat: &Chat| is_applied(chat).then_some(Ok(()))).await.is_ok()
+    let is_applied = |chat: &Chat| {
+        let copiers = &chat.meta().backup_copiers;
+        node_ids.iter().all(|id| copiers.contains(id) == is_on).then_some(Ok(()))
+    };
+    commit(&admin.server, &commands, is_applied).await.is_ok()
 }
