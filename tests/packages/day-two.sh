@@ -225,7 +225,7 @@ old_servers_come_back() {
     refused 'no leader was found' in_west rustchat setup replace 1 --yes
     refused 'no leader was found' hosts admin rustchat setup replace 1 --dir unaware --yes
     quietly hosts admin 'cd unaware; rustchat rooms list'
-    grep -q 'warning: no answer from chat1.example' "$output"
+    grep -q 'warning: no usable answer from chat1.example' "$output"
     quietly in_west rustchat setup recover --yes
     grep -q 'Start server 1, which has the data of the last recovery' "$output"
     all_are_healthy_voters

@@ -51,9 +51,11 @@ impl Report {
         self.nodes.iter().any(|node| node.id == node_id && node.members.is_some())
     }
 
-    /// A server without data knows neither its cluster nor its generation.
-    fn includes_empty_server(&self) -> bool {
-        self.nodes.iter().any(|node| node.members.as_ref().is_some_and(Vec::is_empty))
+    /// A server that is left behind is known to differ, and one without data knows neither its
+    /// cluster nor its generation. The identity and the mismatch in the report may be theirs.
+    fn is_comparable(&self, left_behind: &[NodeId]) -> bool {
+        let is_empty = |node: &NodeReport| node.members.as_ref().is_some_and(Vec::is_empty);
+        !self.nodes.iter().any(is_empty) && !left_behind.iter().any(|id| self.reaches(*id))
     }
 
     fn has_mismatch(&self) -> bool {
@@ -89,12 +91,13 @@ async fn check(tunnels: Vec<Tunnel>) -> Result<(), Failure> {
                     stop those, or use the directory in which the recovery or restore ran";
         return Err(Failure::text(Kind::Refused, text));
     }
+    reports.retain(|report| report.is_comparable(&left_behind));
     let is_missing = |tunnel: &&Tunnel| !reports.iter().any(|it| it.reaches(tunnel.node_id));
     let missing: Vec<_> = tunnels.iter().filter(is_missing).map(|it| it.host.as_str()).collect();
     if !missing.is_empty() && !is_full_screen() {
         warn(&format!(
-            "warning: no answer from {}. If someone has recovered or restored the cluster there, \
-             this command goes to the old cluster",
+            "warning: no usable answer from {}. If someone has recovered or restored the cluster \
+             there, this command goes to the old cluster",
             missing.join(", ")
         ));
     }
@@ -104,11 +107,7 @@ async fn check(tunnels: Vec<Tunnel>) -> Result<(), Failure> {
 /// `left_behind` are the servers that are known to differ. Commands never go to those.
 fn is_split(reports: &[Report], left_behind: &[NodeId]) -> bool {
     let mut known: Option<&Identity> = None;
-    for report in reports {
-        // The identity and the mismatch in such a report may be those of the other server.
-        if report.includes_empty_server() || left_behind.iter().any(|id| report.reaches(*id)) {
-            continue;
-        }
+    for report in reports.iter().filter(|report| report.is_comparable(left_behind)) {
         if report.has_mismatch() {
             return true;
         }
