@@ -1,134 +1,71 @@
-//! Decides who may give admin commands, and records each command in the audit trail.
+//! Decides who may use a route.
 
 use crate::caller::{Caller, Operator, refusal_reason};
-use crate::command_line::command_line;
+use crate::recording::{ReadLine, Sender, run_recorded};
 use crate::reply::AdminError;
 use axum::Extension;
-use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
+use axum::http::Method;
 use axum::http::request::Parts;
-use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
-use rustchat_admin_api::hooks::TESTED_BYTES;
-use rustchat_admin_api::{
-    ADD_USERS, AnswerText, DRILLS, HOOK_TEST, IDENTITIES, PASSWORD_LINKS, ResultCode,
-};
-use rustchat_chat::limits;
+use axum::response::Response;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_server::administration::{AdminState, OperatorAccount, catch_up};
-use rustchat_server::audit::{Audit, Entry};
-use std::net::IpAddr;
-use std::sync::Arc;
+use rustchat_server::audit::Entry;
 
-/// The sender of a request, for the audit trail.
-struct Sender {
-    name: String,
-    from: IpAddr,
-    via: &'static str,
+/// Who may use a route.
+pub(crate) enum Permission {
+    Anybody,
+    /// Root and the server's user on this machine, and operators.
+    Administrators(Audit),
+    /// The other servers of the cluster.
+    Servers,
 }
 
-/// Lets administrators through, and records the command with its result.
-pub(crate) async fn command(
-    State(state): State<AdminState>,
+/// What the audit trail records of a route for administrators.
+#[derive(Clone)]
+pub(crate) enum Audit {
+    /// Rejected callers, and each command with its result.
+    Command(ReadLine),
+    Rejections,
+    Nothing,
+}
+
+/// The state of the middleware [`guard`] for one route.
+#[derive(Clone)]
+pub(crate) struct Guard {
+    pub state: AdminState,
+    pub audit: Audit,
+    pub body_limit: usize,
+}
+
+/// Lets administrators through, and records what the route declares.
+pub(crate) async fn guard(
+    State(Guard { state, audit, body_limit }): State<Guard>,
     Extension(caller): Extension<Caller>,
     request: Request,
     next: Next,
-) -> Response {
-    let (mut parts, body) = request.into_parts();
-    let sender = match authorize(&state, &caller, &parts).await {
-        Ok(sender) => sender,
-        Err(error) => return error.into_response(),
-    };
-    let limit = match parts.uri.path() {
-        ADD_USERS | DRILLS | IDENTITIES | PASSWORD_LINKS => limits::ADDED_USERS_BODY,
-        // Hexadecimal digits double the size.
-        HOOK_TEST => 2 * TESTED_BYTES + limits::ADMIN_BODY,
-        _ => limits::ADMIN_BODY,
-    };
-    let Ok(body) = to_bytes(body, limit).await else {
-        return (StatusCode::PAYLOAD_TOO_LARGE, "the request is too long").into_response();
-    };
-    let command = command_line(&parts.method, &parts.uri, &body);
-    let failure = Some("the connection ended before the answer".to_owned());
-    let audit = state.node().map(|admin| Arc::clone(&admin.audit));
-    let mut pending = Pending { audit, sender, command, failure };
-    parts.extensions.insert(Operator(caller));
-    let answer = next.run(Request::from_parts(parts, Body::from(body))).await;
-    if answer.extensions().get() == Some(&ResultCode::Confirm) {
-        pending.command.push_str(" (only shows the key)");
-    }
-    pending.failure = match answer.extensions().get() {
-        _ if answer.status().is_success() => None,
-        Some(AnswerText(why)) => Some(why.clone()),
-        None => Some(answer.status().to_string()),
-    };
-    answer
-}
-
-/// Lets administrators through without a record: for reading the trail itself, and for polling.
-pub(crate) async fn unrecorded(
-    State(state): State<AdminState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-    next: Next,
-) -> Response {
+) -> Result<Response, AdminError> {
     let (parts, body) = request.into_parts();
-    match authorize(&state, &caller, &parts).await {
-        Ok(_) => next.run(Request::from_parts(parts, body)).await,
-        Err(error) => error.into_response(),
-    }
-}
-
-/// Like [`unrecorded`], but does not record a rejection either. `status` needs no permission, and
-/// tries such a route for every caller.
-pub(crate) async fn optional(
-    State(state): State<AdminState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let (parts, body) = request.into_parts();
-    match check(&state, &caller, &parts).await {
-        (_, Ok(())) => next.run(Request::from_parts(parts, body)).await,
-        (_, Err(error)) => error.into_response(),
-    }
-}
-
-/// Records a command when dropped: a caller that hangs up cancels the handler, but the command may
-/// still take effect.
-struct Pending {
-    audit: Option<Arc<Audit>>,
-    sender: Sender,
-    command: String,
-    failure: Option<String>,
-}
-
-impl Drop for Pending {
-    fn drop(&mut self) {
-        let Sender { name, from, via } = &self.sender;
-        let what = match &self.failure {
-            None => format!("ran `{}`", self.command),
-            Some(why) => format!("tried `{}`: {why}", self.command),
-        };
-        // Without a node no command has an effect.
-        if let Some(audit) = &self.audit {
-            audit.record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
+    let (sender, allowed) = check(&state, &caller, &parts).await;
+    if let Err(error) = allowed {
+        if !matches!(audit, Audit::Nothing) {
+            record_rejection(&state, &sender, &parts, &error);
         }
+        return Err(error);
     }
+    let mut request = Request::from_parts(parts, body);
+    let Audit::Command(line) = audit else { return Ok(next.run(request).await) };
+    // Only a recorded request gets this proof, so a command's handler runs on no other route.
+    request.extensions_mut().insert(Operator(caller));
+    Ok(run_recorded(&state, sender, &line, body_limit, request, next).await)
 }
 
-async fn authorize(
-    state: &AdminState,
-    caller: &Caller,
-    request: &Parts,
-) -> Result<Sender, AdminError> {
-    let (sender, allowed) = check(state, caller, request).await;
-    if let (Err(error), Some(admin)) = (&allowed, state.node()) {
+fn record_rejection(state: &AdminState, sender: &Sender, request: &Parts, error: &AdminError) {
+    if let Some(admin) = state.node() {
         let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
         admin.audit.record(Entry::refused(&sender.name, sender.from, sender.via, why));
     }
-    allowed.map(|()| sender)
 }
 
 /// Identifies the caller, and checks whether they are an administrator.

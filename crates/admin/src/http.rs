@@ -2,6 +2,7 @@
 
 use crate::caller::Caller;
 use crate::retention::ScrubLock;
+use crate::route::{router, router_for_servers};
 use crate::routes;
 use axum::{Extension, Router};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -24,9 +25,11 @@ pub(crate) async fn serve(
     let Ok(own) = stream.socket().local_addr() else { return };
     let caller = Caller::new(peer, own);
     let routes = match login {
-        AdminLogin::None => routes::routes(state, caller.clone()),
-        AdminLogin::Operator(account) => routes::routes(state, caller.clone().logged_in(account)),
-        AdminLogin::Server => routes::for_servers(state, caller.clone()),
+        AdminLogin::None => router(routes::all(), state, caller.clone()),
+        AdminLogin::Operator(account) => {
+            router(routes::all(), state, caller.clone().logged_in(account))
+        }
+        AdminLogin::Server => router_for_servers(routes::all(), state, caller.clone()),
     };
     serve_routes(stream, routes.layer(Extension(scrub_lock)), &caller).await;
 }

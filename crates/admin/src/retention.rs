@@ -202,8 +202,8 @@ pub(crate) type ScrubLock = Arc<Mutex<()>>;
 
 pub(crate) async fn scrub(
     State(state): State<AdminState>,
-    Extension(lock): Extension<ScrubLock>,
     Operator(caller): Operator,
+    Extension(lock): Extension<ScrubLock>,
 ) -> Reply {
     let admin = current_node(&state).await?;
     let node_id = admin.server.node_id;

@@ -1,160 +1,103 @@
-//! The HTTP routes, and the handlers of probes, metrics, status and events.
+//! The table of all HTTP routes. [`crate::route`] explains the parts of a declaration.
 
-use crate::caller::Caller;
+use crate::command_line as line;
+use crate::route::{Route, get, post};
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_job, backup_notes, drills, hook_test, hooks, links, metrics,
-    orders, peers, preflight, progress, push, retention, rooms, teams, verify,
+    audit, backup, backup_job, backup_notes, drills, hook_test, hooks, links, monitoring, orders,
+    preflight, probes, push, retention, rooms, teams, verify,
 };
-use axum::extract::{Query, State};
-use axum::http::{StatusCode, header};
-use axum::middleware::{from_fn, from_fn_with_state};
-use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
-use axum::{Extension, Router};
 use rustchat_admin_api as api;
-use rustchat_chat::limits;
-use rustchat_os::clock::now_ms;
-use rustchat_report::health::{self, Check};
-use rustchat_report::{document, judge};
-use rustchat_server::administration::AdminState;
-use serde::Deserialize;
-use serde_json::json;
+use rustchat_admin_api::hooks::TESTED_BYTES;
+use rustchat_chat::limits::{ADDED_USERS_BODY, ADMIN_BODY};
 
-/// All routes, for one connection.
-pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
-    let unrecorded = from_fn_with_state(state.clone(), access::unrecorded);
-    Router::new()
-        .route("/livez", get(livez))
-        .route("/readyz", get(readyz))
-        .route(api::METRICS, get(metrics))
-        .route(api::STATUS, get(status))
-        .route("/v1/events", get(events))
-        .route(api::AUDIT, get(audit::page).route_layer(unrecorded.clone()))
-        .route(
-            api::PREFLIGHT,
-            get(preflight::read).post(preflight::write).route_layer(unrecorded.clone()),
-        )
-        .route(api::DRILL_PROGRESS, get(drills::progress).route_layer(unrecorded))
-        .route(
-            api::PAGING,
-            get(push::paging).route_layer(from_fn_with_state(state.clone(), access::optional)),
-        )
-        .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
-        .layer(from_fn(progress::stream))
-        .layer(Extension(caller))
-        .with_state(state)
+/// The body limit of `hook test`. Hexadecimal digits double the size of the tested body.
+const HOOK_TEST_BODY: usize = 2 * TESTED_BYTES + ADMIN_BODY;
+
+pub(crate) fn all() -> Vec<Route> {
+    let groups = [monitoring(), cluster(), accounts(), rooms_and_space(), paging(), for_servers()];
+    groups.into_iter().flatten().collect()
 }
 
-/// The routes for another server of the cluster.
-pub(crate) fn for_servers(state: AdminState, caller: Caller) -> Router {
-    Router::new()
-        .route(api::AUDIT, get(audit::page))
-        .route(api::DIGESTS, post(verify::digests))
-        .route(api::LAST_BACKUP, post(backup_notes::receive))
-        .route(api::PUSH_PROBES, get(push::probes))
-        .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
-        .layer(from_fn(progress::stream))
-        .layer(Extension(caller))
-        .with_state(state)
+fn monitoring() -> Vec<Route> {
+    vec![
+        get("/livez").public(probes::livez),
+        get("/readyz").public(probes::readyz),
+        get(api::METRICS).public(monitoring::metrics),
+        get(api::STATUS).public(monitoring::status),
+        get("/v1/events").public(monitoring::events),
+        get(api::AUDIT).unrecorded(audit::page),
+        get(api::PREFLIGHT).unrecorded(preflight::read),
+        post(api::PREFLIGHT, ADMIN_BODY).unrecorded(preflight::write),
+    ]
 }
 
-/// The routes for administrators only.
-fn commands() -> Router<AdminState> {
-    Router::new()
-        .route(api::BACKUP, get(backup::send).post(backup_notes::confirm))
-        .route(api::BACKUP_JOB, post(backup_job::receive))
-        .route(api::ORDERS, post(orders::handle))
-        .route(
-            api::REGISTRATION,
-            get(registration::show_registration).post(registration::set_registration),
-        )
-        .route(api::INVITATIONS, get(invitations::list).post(invitations::add))
-        .route(api::REVOKE_INVITATION, post(invitations::revoke))
-        .route(api::USERS, get(users::lists::list).post(users::orders::handle))
-        .route(api::ADD_USERS, post(users::adding::add))
-        .route(api::DISABLE_USERS, post(users::leavers::disable))
-        .route(api::IDENTITIES, post(users::identities::set))
-        .route(api::PASSWORD_LINKS, post(users::password_links::make))
-        .route(api::HOOK_TEST, post(hook_test::run))
-        .route(api::HOOKS, get(hooks::list).post(hooks::handle))
-        .route(api::PUSH, get(push::overview).post(push::set_paused))
-        .route(api::DRILLS, post(drills::handle))
-        .route(api::TEAMS, get(teams::list).post(teams::handle))
-        .route(api::LINKS, post(links::handle))
-        .route(api::ROOMS, get(rooms::list).post(rooms::handle))
-        .route(api::RETENTION, get(retention::show_retention).post(retention::set_retention))
-        .route(api::SCRUB, post(retention::scrub))
-        .route(api::QUOTAS, get(retention::show_quotas).post(retention::set_quota))
-        .route(api::VERIFY, post(verify::run))
+fn cluster() -> Vec<Route> {
+    vec![
+        post(api::ORDERS, ADMIN_BODY).command(orders::handle, line::cluster::order),
+        post(api::LINKS, ADMIN_BODY).command(links::handle, line::cluster::link),
+        get(api::BACKUP).command(backup::send, line::cluster::backup),
+        post(api::BACKUP, ADMIN_BODY).command(backup_notes::confirm, line::cluster::backup_stored),
+        post(api::BACKUP_JOB, ADMIN_BODY).command(backup_job::receive, line::cluster::backup_job),
+        post(api::VERIFY, ADMIN_BODY).command(verify::run, line::cluster::verify),
+    ]
 }
 
-#[derive(Deserialize)]
-struct ProbeQuery {
-    /// Checks to leave out, separated by commas.
-    #[serde(default)]
-    exclude: String,
-    /// Leave out checks that fail on all nodes at once, so that a load balancer does not remove
-    /// them all.
-    local: Option<String>,
-    /// Also fail while copies of the history are missing.
-    copies: Option<String>,
+fn accounts() -> Vec<Route> {
+    vec![
+        get(api::USERS).command(users::lists::list, line::users::list),
+        post(api::USERS, ADMIN_BODY).command(users::orders::handle, line::users::change),
+        post(api::ADD_USERS, ADDED_USERS_BODY).command(users::adding::add, line::users::add),
+        post(api::DISABLE_USERS, ADMIN_BODY)
+            .command(users::leavers::disable, line::users::disable_leavers),
+        post(api::IDENTITIES, ADDED_USERS_BODY)
+            .command(users::identities::set, line::users::identities),
+        post(api::PASSWORD_LINKS, ADDED_USERS_BODY)
+            .command(users::password_links::make, line::users::password_links),
+        get(api::INVITATIONS).command(invitations::list, line::users::list_invitations),
+        post(api::INVITATIONS, ADMIN_BODY).command(invitations::add, line::users::invite),
+        post(api::REVOKE_INVITATION, ADMIN_BODY)
+            .command(invitations::revoke, line::users::revoke_invitation),
+        get(api::REGISTRATION)
+            .command(registration::show_registration, line::users::show_registration),
+        post(api::REGISTRATION, ADMIN_BODY)
+            .command(registration::set_registration, line::users::set_registration),
+    ]
 }
 
-async fn livez(State(state): State<AdminState>) -> Response {
-    probe(&health::live(state.silence()))
+fn rooms_and_space() -> Vec<Route> {
+    vec![
+        get(api::ROOMS).command(rooms::list, line::rooms::list),
+        post(api::ROOMS, ADMIN_BODY).command(rooms::handle, line::rooms::change),
+        get(api::RETENTION).command(retention::show_retention, line::space::list_retention),
+        post(api::RETENTION, ADMIN_BODY)
+            .command(retention::set_retention, line::space::set_retention),
+        post(api::SCRUB, ADMIN_BODY).command(retention::scrub, line::space::scrub),
+        get(api::QUOTAS).command(retention::show_quotas, line::space::list_quotas),
+        post(api::QUOTAS, ADMIN_BODY).command(retention::set_quota, line::space::set_quota),
+    ]
 }
 
-async fn readyz(State(state): State<AdminState>, Query(query): Query<ProbeQuery>) -> Response {
-    let mut checks = health::live(state.silence());
-    match state.current_status(None) {
-        Some(status) => {
-            checks.extend(health::ready(&status));
-            checks.extend(query.copies.is_some().then(|| health::copies(&status)));
-        }
-        None => checks.push(Check::new("storage", false, "it is being opened")),
-    }
-    let mut left_out: Vec<&str> = query.exclude.split(',').collect();
-    if query.local.is_some() {
-        left_out.push("leader");
-    }
-    checks.retain(|check| !left_out.contains(&check.name));
-    probe(&checks)
+fn paging() -> Vec<Route> {
+    vec![
+        get(api::HOOKS).command(hooks::list, line::hooks::list),
+        post(api::HOOKS, ADMIN_BODY).command(hooks::handle, line::hooks::change),
+        post(api::HOOK_TEST, HOOK_TEST_BODY).command(hook_test::run, line::hooks::test),
+        get(api::PUSH).command(push::overview, line::paging::push_status),
+        post(api::PUSH, ADMIN_BODY).command(push::set_paused, line::paging::pause),
+        get(api::PAGING).optional(push::paging),
+        get(api::TEAMS).command(teams::list, line::paging::list_teams),
+        post(api::TEAMS, ADMIN_BODY).command(teams::handle, line::paging::change_team),
+        post(api::DRILLS, ADDED_USERS_BODY).command(drills::handle, line::paging::drill),
+        get(api::DRILL_PROGRESS).unrecorded(drills::progress),
+    ]
 }
 
-fn probe(checks: &[Check]) -> Response {
-    let ok = checks.iter().all(|check| check.ok);
-    let code = if ok { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (code, health::lines(checks)).into_response()
-}
-
-async fn metrics(State(state): State<AdminState>) -> Response {
-    let kind = [(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")];
-    match metrics::text(&state) {
-        Some(text) => (kind, text).into_response(),
-        None => (StatusCode::NOT_FOUND, "this process keeps no metrics\n").into_response(),
-    }
-}
-
-/// The status of the whole cluster. Every node is asked directly.
-async fn status(State(state): State<AdminState>) -> Response {
-    let rows = peers::survey(&state).await;
-    let judgement = judge::judge(&rows);
-    let from = state.current_status(None).map(|status| status.node_id);
-    api::document(&document::document(&rows, &judgement, now_ms(), from))
-}
-
-#[derive(Deserialize)]
-struct EventsQuery {
-    /// The ID of the last event that the caller has.
-    #[serde(default)]
-    after: u64,
-}
-
-/// This node's events, oldest first.
-async fn events(State(state): State<AdminState>, Query(after): Query<EventsQuery>) -> Response {
-    let events =
-        state.current_status(Some(after.after)).map(|status| status.events).unwrap_or_default();
-    let events: Vec<_> = events.iter().map(document::event).collect();
-    api::document(&json!({ "events": events, "schema": 1 }))
+fn for_servers() -> Vec<Route> {
+    vec![
+        get(api::AUDIT).for_servers(audit::page),
+        post(api::DIGESTS, ADMIN_BODY).for_servers(verify::digests),
+        post(api::LAST_BACKUP, ADMIN_BODY).for_servers(backup_notes::receive),
+        get(api::PUSH_PROBES).for_servers(push::probes),
+    ]
 }

@@ -1,7 +1,8 @@
 //! HTTP requests and answers, without a server.
 
 use crate::caller::Caller;
-use crate::routes::routes;
+use crate::route::router;
+use crate::routes;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use rustchat_chat::ids::NodeId;
@@ -54,8 +55,10 @@ async fn ask(fixture: &Fixture, peer: &str, request: Request<Body>) -> (StatusCo
     let own = listener.local_addr().unwrap();
     let socket = TcpStream::connect(own).unwrap();
     let peer = SocketAddr::new(peer.parse().unwrap(), socket.local_addr().unwrap().port());
-    let answer =
-        routes(fixture.state.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
+    let answer = router(routes::all(), fixture.state.clone(), Caller::new(peer, own))
+        .oneshot(request)
+        .await
+        .unwrap();
     let code = answer.status();
     let body = to_bytes(answer.into_body(), 1 << 20).await.unwrap();
     (code, String::from_utf8(body.to_vec()).unwrap())
@@ -124,4 +127,35 @@ async fn admin_commands_are_refused_from_other_machines_and_browsers() {
     let form = Request::post("/v1/verify").header("host", HERE).header("origin", "null");
     let (code, _) = ask(&fixture, HERE, form.body(Body::empty()).unwrap()).await;
     assert_eq!(code, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
+async fn only_probes_and_monitoring_are_open_to_other_machines() {
+    let fixture = state(true, Instant::now());
+    let mut open = Vec::new();
+    for route in routes::all() {
+        let (method, path) = route.endpoint();
+        let request = Request::builder().method(method).uri(path).body(Body::empty()).unwrap();
+        let (code, text) = ask(&fixture, "10.0.0.9", request).await;
+        let is_unrouted = code == StatusCode::NOT_FOUND && text.is_empty();
+        if code != StatusCode::FORBIDDEN && !is_unrouted {
+            open.push(path);
+        }
+    }
+    assert_eq!(open, ["/livez", "/readyz", "/metrics", "/v1/status", "/v1/events"]);
+}
+
+#[tokio::test]
+async fn permission_is_checked_before_the_method_and_the_size() {
+    let fixture = state(true, Instant::now());
+    let long = " ".repeat(rustchat_chat::limits::ADMIN_BODY + 1);
+    let wrong_method = || Request::get("/v1/orders").header("host", HERE).body(Body::empty());
+    for (peer, request, expected) in [
+        ("10.0.0.9", wrong_method().unwrap(), StatusCode::FORBIDDEN),
+        (HERE, wrong_method().unwrap(), StatusCode::METHOD_NOT_ALLOWED),
+        ("10.0.0.9", order(HERE, &long), StatusCode::FORBIDDEN),
+        (HERE, order(HERE, &long), StatusCode::PAYLOAD_TOO_LARGE),
+    ] {
+        assert_eq!(ask(&fixture, peer, request).await.0, expected);
+    }
 }
