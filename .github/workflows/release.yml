@@ -29,6 +29,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare
       # This leaves out only MongoDB, which is for servers, and they run on Linux.
+      # assets/packaging/sbom has the same options.
       - run: cargo build --locked --profile dist -p rustchat --no-default-features
       - run: target/dist/rustchat --version
       - run: assets/packaging/archive target/dist/rustchat aarch64-macos-client
