@@ -27,17 +27,24 @@ start_with_team() {
 }
 
 settings_change() {
-    local before since=$EPOCHREALTIME restarts
+    local before since=$EPOCHREALTIME restarts server
     step "a setting changes on one server at a time, and edits by hand stay"
-    hosts on chat2 'echo "capacity = 2 # a large disk" >>/etc/rustchat/rustchat.toml'
+    hosts on n2 'echo "capacity = 2 # a large disk" >>/etc/rustchat/rustchat.toml'
     confirmed "$(from_manual ssh 'Change a setting' sh)"
     grep -q 'audit_days: (default) -> 90' "$output"
-    grep -q 'capacity: not set on chat1.example, chat3.example; 2 on chat2.example' "$output"
+    grep -q 'capacity: not set on n1.chat.example, n3.chat.example; 2 on n2.chat.example' "$output"
     restarts=$(on_servers journalctl _PID=1 UNIT=rustchat.service --since "@${since/,/.}" --output short-unix)
     same "$(sort <<<"$restarts" | grep -oE 'Stopping|Started' | xargs)" "Stopping Started Stopping Started Stopping Started"
     all_have audit_days 90
-    hosts on chat2 "grep -qx 'capacity = 2 # a large disk' /etc/rustchat/rustchat.toml"
+    hosts on n2 "grep -qx 'capacity = 2 # a large disk' /etc/rustchat/rustchat.toml"
     on_servers ': </dev/tcp/127.0.0.1/6697'
+
+    step "HSTS is turned on"
+    confirmed "$(from_manual gateways 'Enable HSTS' sh)"
+    for server in "${servers[@]}"; do
+        quietly hosts curl "$server" --head https://chat.example/
+        grep -q '^strict-transport-security: max-age=15552000; includeSubDomains' "$output"
+    done
 
     step "a repeat, a reloadable setting and an invalid one restart nothing"
     before=$(invocations)
@@ -49,9 +56,9 @@ settings_change() {
     same "$(invocations)" "$before"
 
     step "a value that was edited by hand is put into force"
-    hosts on chat1 'sed -i s/:6697/:6698/ /etc/rustchat/rustchat.toml'
+    hosts on n1 'sed -i s/:6697/:6698/ /etc/rustchat/rustchat.toml'
     quietly in_west rustchat setup set "'irc=[::]:6698'" --node 1 --yes
-    hosts on chat1 ': </dev/tcp/127.0.0.1/6698'
+    hosts on n1 ': </dev/tcp/127.0.0.1/6698'
 }
 
 failures_roll_back() {
@@ -59,17 +66,17 @@ failures_roll_back() {
     step "all servers are rolled back if the last one fails"
     before=$(settings_files)
     leader=$(in_west rustchat status --json | jq -r '.nodes[] | select(.role == "leader").id')
-    hosts on "chat$leader" /usr/sbin/sshd -p 7443 -o PidFile=/run/other.pid
+    hosts on "n$leader" /usr/sbin/sshd -p 7443 -o PidFile=/run/other.pid
     refused 'port 7443 is in use' in_west rustchat setup set hooks=0.0.0.0:7443 --yes
     refused 'was rolled back' in_west rustchat setup set hooks=0.0.0.0:7443 --yes --skip-checks --within 20s
     same "$(grep -c ': rolling back' "$output")" 3
     same "$(settings_files)" "$before"
-    hosts on "chat$leader" 'kill $(</run/other.pid)'
+    hosts on "n$leader" 'kill $(</run/other.pid)'
     all_are_healthy_voters
 
     step "an interrupted change continues"
     killed_once 'env -C rustchat-west rustchat setup set --web own --yes' \
-        hosts on chat1 'test -e /etc/rustchat/setup-change.json'
+        hosts on n1 'test -e /etc/rustchat/setup-change.json'
     quietly in_west rustchat setup set --web own --yes
     in_west cat keys/web-authority.crt >"$HOSTS/own.crt"
     for server in "${servers[@]}"; do quietly hosts curl "$server" --cacert "$HOSTS/own.crt" https://chat.example/; done
@@ -82,11 +89,11 @@ laptop_is_lost() {
     hosts admin 'mv rustchat-west lost'
     on_terminal yes "$(from_manual lost-laptop 'If you have no copy' sh)"
     grep -q 'has no backup.key that decrypts' "$output"
-    backup_is_encrypted chat3
+    backup_is_encrypted n3
     refused . hosts admin rustchat backup verify nightly --identity lost/backup.key
     quietly in_west rustchat setup upgrade --yes
     hosts admin 'cp rustchat-west/backup.key lost; rm -r rustchat-west; mv lost rustchat-west'
-    quietly in_west rustchat setup connect chat2.example
+    quietly in_west rustchat setup connect n2.chat.example
     grep -qx 'Run admin commands in /home/admin/rustchat-west\.' "$output"
 }
 
@@ -122,21 +129,21 @@ backups_leave_the_hosts() {
     all_are_healthy_voters
     confirmed "$copy"
     same "$(hosts on desk 'ls /srv/s3/west-backups | wc -l')" 3
-    # Only chat2 had a nightly backup. The tests have replaced each other.
+    # Only n2 had a nightly backup. The tests have replaced each other.
     same "$(on_servers 'ls -A /var/backups/rustchat | wc -l' | xargs)" '1 2 1'
 
     step "status reports a failed copy"
-    hosts on chat2 'mv /usr/bin/rclone /root'
-    refused failed hosts on chat2 systemctl start rustchat-backup
+    hosts on n2 'mv /usr/bin/rclone /root'
+    refused failed hosts on n2 systemctl start rustchat-backup
     soon refused backup_copy_failed in_west rustchat status
-    hosts on chat2 'mv /root/rclone /usr/bin; systemctl start rustchat-backup'
+    hosts on n2 'mv /root/rclone /usr/bin; systemctl start rustchat-backup'
     all_are_healthy_voters
 
     step "status reports a copy command that was deleted by hand, and not one that was unset"
-    hosts on chat2 'sed -i /^backup_copy/d /etc/rustchat/rustchat.toml; systemctl start rustchat-backup'
+    hosts on n2 'sed -i /^backup_copy/d /etc/rustchat/rustchat.toml; systemctl start rustchat-backup'
     soon refused 'backup copy on n2: .* backup_copy is not set' in_west rustchat status
     quietly in_west rustchat setup set --unset backup_copy --node 3 --yes
-    hosts on chat3 systemctl start rustchat-backup
+    hosts on n3 systemctl start rustchat-backup
     refused backup_copy_failed in_west rustchat status
     same "$(grep -c '^backup copy on' "$output")" 1
     quietly in_west rustchat setup set --unset backup_copy --node 2 --yes
@@ -162,16 +169,16 @@ majority_is_lost() {
     hosts admin 'cp -a rustchat-west old-copy'
     on_servers 'echo "audit_days = 70" >>/etc/rustchat/rustchat.toml'
     refused 'still has its data' in_west rustchat setup restore ../nightly --yes
-    hosts off chat1
-    hosts empty chat2
-    servers=(chat2 chat3 chat4)
+    hosts off n1
+    hosts empty n2
+    servers=(n2 n3 n4)
     hosts share "${servers[@]}"
-    install_rclone chat2 chat4
+    install_rclone n2 n4
     recover=$(from_manual recovery 'Recover over SSH' sh)
     [[ $recover = 'rustchat setup recover '* ]]
     soon refused 'add --yes' in_west "$recover"
     grep -q 'you lose every message and change that only servers 1, 2 had' "$output"
-    killed_once "env -C rustchat-west $recover --yes" hosts on chat3 'ls -d /var/lib/rustchat/west/*before-recovery* &>/dev/null'
+    killed_once "env -C rustchat-west $recover --yes" hosts on n3 'ls -d /var/lib/rustchat/west/*before-recovery* &>/dev/null'
     confirmed "$recover"
     is_as_before 70
 }
@@ -181,7 +188,7 @@ hosts_are_lost() {
     step "all hosts are lost, and only an old copy of the directory is left"
     on_servers 'sed -i "s/^audit_days.*/audit_days = 60/" /etc/rustchat/rustchat.toml'
     hook_works saved
-    hosts on chat3 systemctl start rustchat-backup
+    hosts on n3 systemctl start rustchat-backup
     hosts empty "${servers[@]}"
     install_rclone "${servers[@]}"
     hosts admin 'rm -r rustchat-west; mv old-copy rustchat-west'
@@ -191,7 +198,7 @@ hosts_are_lost() {
     refused 'add --yes' in_west "$restore"
     grep -q 'you lose every message, user and device from after' "$output"
     nothing_is_installed
-    killed_once "env -C rustchat-west $restore --yes" hosts on chat4 test -e /etc/rustchat/setup-repair.json
+    killed_once "env -C rustchat-west $restore --yes" hosts on n4 test -e /etc/rustchat/setup-repair.json
     confirmed "$restore"
     is_as_before 60
     same "$(texts_in_ops saved | wc -l)" 3
@@ -200,24 +207,24 @@ hosts_are_lost() {
 
 new_host_lacks_the_copy_program() {
     step "a replacement reports that it cannot copy its backups"
-    hosts empty chat4
+    hosts empty n4
     refused 'still to do: .*rustchat-backup' in_west rustchat setup replace 1 --yes
-    grep -q 'Server 1 runs on chat4.example, and votes' "$output"
+    grep -q 'Server 1 runs on n4.chat.example, and votes' "$output"
 }
 
 old_servers_come_back() {
     local port
     step "a recovery without two hosts, which come back"
     hosts admin 'cp -a rustchat-west unaware'
-    for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
-    hosts on chat2 systemctl stop rustchat
-    hosts on chat3 systemctl stop rustchat
+    for port in 22 7101 7201; do hosts firewall n2 add $port && hosts firewall n3 add $port; done
+    hosts on n2 systemctl stop rustchat
+    hosts on n3 systemctl stop rustchat
     soon refused 'still to do: server 3 is down' in_west rustchat setup recover --yes
     quietly in_west rustchat rooms add meanwhile
-    hosts on chat1 systemctl stop rustchat
-    for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
-    hosts on chat2 systemctl start rustchat
-    quietly hosts on chat3 'systemctl start rustchat; rustchat status --wait leader'
+    hosts on n1 systemctl stop rustchat
+    for port in 22 7101 7201; do hosts firewall n2 del $port && hosts firewall n3 del $port; done
+    hosts on n2 systemctl start rustchat
+    quietly hosts on n3 'systemctl start rustchat; rustchat status --wait leader'
 
     step "no command takes them for the cluster"
     refused 'server 2 is not part of the cluster' in_west rustchat status
@@ -225,45 +232,45 @@ old_servers_come_back() {
     refused 'no leader was found' in_west rustchat setup replace 1 --yes
     refused 'no leader was found' hosts admin rustchat setup replace 1 --dir unaware --yes
     quietly hosts admin 'cd unaware; rustchat rooms list'
-    grep -q 'warning: no usable answer from chat1.example' "$output"
+    grep -q 'warning: no usable answer from n1.chat.example' "$output"
     quietly in_west rustchat setup recover --yes
     grep -q 'Start server 1, which has the data of the last recovery' "$output"
     all_are_healthy_voters
-    quietly hosts on chat3 rustchat rooms members meanwhile
+    quietly hosts on n3 rustchat rooms members meanwhile
 }
 
 old_servers_outlive_a_restore() {
     local port
     step "a restore without two hosts, which keep running"
-    backup_is_encrypted chat1 3
+    backup_is_encrypted n1 3
     hosts admin 'rm -r unaware; cp -a rustchat-west unaware'
-    for port in 22 7101 7201; do hosts firewall chat2 add $port && hosts firewall chat3 add $port; done
+    for port in 22 7101 7201; do hosts firewall n2 add $port && hosts firewall n3 add $port; done
     refused 'still to do: server 3 is down' in_west rustchat setup restore ../nightly --move-aside --yes
-    for port in 22 7101 7201; do hosts firewall chat2 del $port && hosts firewall chat3 del $port; done
-    quietly hosts on chat2 rustchat status --wait leader
+    for port in 22 7101 7201; do hosts firewall n2 del $port && hosts firewall n3 del $port; done
+    quietly hosts on n2 rustchat status --wait leader
     quietly in_west rustchat rooms add restored
     refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
     quietly in_west rustchat setup replace 2 --yes
     grep -q 'Stop server 3, which still runs' "$output"
     quietly in_west rustchat setup recover --yes
     all_are_healthy_voters
-    quietly hosts on chat3 rustchat rooms members restored
+    quietly hosts on n3 rustchat rooms members restored
 }
 
 old_copy_ends_a_split() {
     local port
     step "an old copy of the directory stops the old servers, although those come first in its list"
-    backup_is_encrypted chat1 4
+    backup_is_encrypted n1 4
     hosts admin 'rm -r unaware; cp -a rustchat-west unaware'
-    for port in 22 7101 7201; do hosts firewall chat1 add $port && hosts firewall chat2 add $port; done
+    for port in 22 7101 7201; do hosts firewall n1 add $port && hosts firewall n2 add $port; done
     refused 'still to do: server 1 is down' in_west rustchat setup restore ../nightly --move-aside --yes
     quietly in_west rustchat rooms add latest
-    for port in 22 7101 7201; do hosts firewall chat1 del $port && hosts firewall chat2 del $port; done
-    quietly hosts on chat1 rustchat status --wait leader
+    for port in 22 7101 7201; do hosts firewall n1 del $port && hosts firewall n2 del $port; done
+    quietly hosts on n1 rustchat status --wait leader
     refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
-    hosts firewall chat3 add 7101
+    hosts firewall n3 add 7101
     refused 'form two clusters' hosts admin 'cd unaware; rustchat rooms add astray'
-    hosts firewall chat3 del 7101
+    hosts firewall n3 del 7101
     quietly hosts admin 'cd unaware; rustchat setup recover --yes'
     quietly hosts admin 'cd unaware; rustchat rooms members latest'
     all_are_healthy_voters
@@ -293,16 +300,16 @@ part_shards() {
     local room before
     start_with_team
     step "four servers share the history, and two of them are lost"
-    servers+=(chat4)
+    servers+=(n4)
     hosts share "${servers[@]}"
-    quietly in_west rustchat setup add --host chat4.example --ssh --yes
+    quietly in_west rustchat setup add --host n4.chat.example --ssh --yes
     quietly in_west rustchat setup set copies=2 --yes
     for room in r{1..12}; do quietly in_west rustchat rooms add "$room" --default; done
     for room in r{1..12}; do seq 20 | quietly as_user chat --send "'#$room'" --within 1m; done
     quietly in_west rustchat status --wait settled
-    backup_is_encrypted chat1 14
+    backup_is_encrypted n1 14
     before=$(count_messages)
-    hosts empty chat1 chat2
+    hosts empty n1 n2
     soon refused 'shards of the history were only on the lost servers' in_west rustchat setup recover --yes
     quietly in_west rustchat setup recover --merge ../nightly --yes
     grep -q 'sending its part of the history' "$output"

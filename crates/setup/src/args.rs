@@ -263,7 +263,7 @@ pub struct RestoreArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct RebuildArgs {
-    /// Put a lost server on another host, such as 1=chat4.example (may be repeated)
+    /// Put a lost server on another host, such as 1=n4.chat.example (may be repeated)
     #[arg(long, value_name = "ID=HOST", value_parser = parse_for_server)]
     pub host: Vec<(NodeId, String)>,
     /// Further private key for an encrypted backup. It stays on this machine [default: backup.key

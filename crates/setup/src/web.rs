@@ -142,7 +142,7 @@ impl WebPlan {
             return Ok(());
         }
         Err(Failure::usage(format!(
-            "--web acme needs whole DNS names that are public, such as chat1.example.org, and \
+            "--web acme needs whole DNS names that are public, such as n1.chat.example.org, and \
              {host} is none. --web own works without"
         )))
     }

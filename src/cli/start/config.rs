@@ -105,6 +105,7 @@ fn check_gateways(effective: &Effective, warnings: &mut Vec<String>) -> Result<V
     if let Some(acme) = check.web.as_ref().and_then(|web| web.acme.as_ref()) {
         warnings.extend(acme.warnings());
     }
+    warnings.extend(check.web.as_ref().and_then(|web| effective.hsts_warning(web)));
     let now_s = rustchat_os::clock::now_ms() / 1000;
     // The page's certificates include those of the other gateways.
     for certificate in check.certificates(GatewayKind::Web) {

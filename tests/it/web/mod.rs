@@ -3,6 +3,7 @@
 pub mod browser;
 mod certificates;
 mod crowd;
+mod hsts;
 mod status;
 
 use crate::harness::{Cluster, LEADER, ends, texts, wait_until};

@@ -132,7 +132,7 @@ for (const program of Object.keys(PROXIES)) {
         settings: () => ["--config", settings],
         // The server has the certificate, too, and must still take the proxy's plain HTTP.
         async prepare(cluster) {
-          await cluster.run(["keys", "web", "--hosts", "chat.example,chat1.example"]);
+          await cluster.run(["keys", "web", "--hosts", "chat.example,n1.chat.example"]);
           settings = cluster.file("server.toml");
           fs.writeFileSync(settings, block("toml"));
         },

@@ -12,7 +12,7 @@ use rustchat_net::https::Proxy;
 use rustchat_net::listener::loopback_for;
 use rustchat_net::tls;
 use rustchat_server::push::PushConfig;
-use rustchat_server::web::{Page, WebConfig};
+use rustchat_server::web::{Hsts, Page, WebConfig};
 use rustchat_server::{AcmeConfig, AcmeFiles, ShardSettings};
 use rustchat_wire::code::GatewayKind;
 use serde_json::{Map, Value, json};
@@ -151,8 +151,23 @@ impl Effective {
         let page = page().map_err(|error| {
             web.origin.error(format!("this program was built with a faulty page: {error}"))
         })?;
-        let web = WebConfig { listen, urls, proxies, certificate, acme: None, page };
-        Ok(Some(WebConfig { acme: self.acme(&web)?, ..web }))
+        let web = WebConfig { listen, urls, proxies, certificate, acme: None, hsts: None, page };
+        let acme = self.acme(&web)?;
+        let hsts = self.hsts(&web, has_certificate)?;
+        Ok(Some(WebConfig { acme, hsts, ..web }))
+    }
+
+    fn hsts(&self, web: &WebConfig, has_certificate: bool) -> Result<Option<Hsts>, ConfigError> {
+        let Given { value: Some(days), origin } = &self.settings.web_hsts else { return Ok(None) };
+        let has_https = has_certificate || !web.proxies.is_empty();
+        let hsts = Hsts::new(*days, web.own_names(&self.own.host), has_https);
+        hsts.map(Some).map_err(|why| origin.error(why.to_string()))
+    }
+
+    /// Returns a warning if HSTS applies to names whose certificate is from the private CA.
+    pub fn hsts_warning(&self, web: &WebConfig) -> Option<String> {
+        let shows_private_ca = self.public_certificate().is_none() && web.proxies.is_empty();
+        if shows_private_ca { web.hsts.as_ref()?.private_ca_warning() } else { None }
     }
 
     fn acme(&self, web: &WebConfig) -> Result<Option<AcmeConfig>, ConfigError> {

@@ -1,5 +1,6 @@
 //! The settings of the gateway for browsers.
 
+use super::hsts::Hsts;
 use super::origin::Origin;
 use super::page::Page;
 use crate::acme::config::AcmeConfig;
@@ -21,6 +22,7 @@ pub struct WebConfig {
     pub certificate: Option<Arc<PublicCertificate>>,
     /// Orders the certificate of all gateways, which is validated on this port.
     pub acme: Option<AcmeConfig>,
+    pub hsts: Option<Hsts>,
     pub page: Page,
 }
 

@@ -2,6 +2,7 @@
 //! Webhooks that arrive on its port are handed over, and count against their own limits.
 
 pub(crate) mod config;
+mod hsts;
 pub(crate) mod origin;
 mod page;
 pub(crate) mod proxies;
@@ -10,6 +11,7 @@ mod socket;
 pub(crate) mod urls;
 
 pub use config::WebConfig;
+pub use hsts::{Hsts, HstsError};
 pub use origin::Origin;
 pub use page::{Page, PageFile};
 
@@ -19,9 +21,10 @@ use super::login_limits::{LoginPermit, PendingLogins};
 use super::push::receipt;
 use super::session::task::ChatSessions;
 use axum::body::Body;
+use hsts::Transport;
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::header::{HOST, ORIGIN};
+use hyper::header::{HOST, ORIGIN, STRICT_TRANSPORT_SECURITY};
 use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
 use hyper::{Method, Request, StatusCode};
@@ -140,12 +143,19 @@ impl WebGateway {
     ) -> io::Result<Option<Upgrade>> {
         let Some(permit) = slot else { return Ok(None) };
         let has_tls = !matches!(stream, Stream::Plain(_));
+        let transport = match has_tls {
+            _ if proxies::is_trusted(&self.config.proxies, peer.ip()) => Transport::Proxy,
+            true => Transport::Tls,
+            false => Transport::Plain,
+        };
         let upgrade = &Mutex::new(None);
         let answered = &Notify::new();
         let delivery = &Delivery::new(&self.hooks, peer.ip());
         let service = service_fn(move |request: Request<Incoming>| async move {
             answered.notify_one();
-            let response = match request.uri().path() {
+            let hsts = self.config.hsts.as_ref();
+            let hsts = hsts.and_then(|hsts| hsts.header(transport, request.headers()));
+            let mut response = match request.uri().path() {
                 SOCKET => self.upgrade(request, peer, has_tls, &mut upgrade.lock()),
                 receipt::PATH if request.method() == Method::POST => {
                     Box::pin(receipt::take(&self.chat.sessions.server, request)).await
@@ -159,6 +169,7 @@ impl WebGateway {
                 _ if self.accepts_hooks => return Ok(Box::pin(delivery.answer(request)).await),
                 _ => refusal(StatusCode::NOT_FOUND, "This port accepts no webhooks."),
             };
+            response.headers_mut().extend(hsts.map(|value| (STRICT_TRANSPORT_SECURITY, value)));
             Ok::<_, Infallible>(response.map(Body::new))
         });
         let mut connection =

@@ -4,14 +4,17 @@ use hyper::HeaderMap;
 use ipnet::IpNet;
 use std::net::{IpAddr, SocketAddr};
 
+pub(super) fn is_trusted(proxies: &[IpNet], address: IpAddr) -> bool {
+    proxies.iter().any(|proxy| proxy.contains(&address.to_canonical()))
+}
+
 /// Each proxy appends the address that it sees to `X-Forwarded-For`. So the last one that is not a
 /// trusted proxy is the client's, and the client has written all before it.
 pub(crate) fn client(proxies: &[IpNet], peer: IpAddr, headers: &HeaderMap) -> IpAddr {
-    let is_trusted = |it: IpAddr| proxies.iter().any(|proxy| proxy.contains(&it.to_canonical()));
     let lines = headers.get_all("x-forwarded-for").iter().rev();
     let mut hops = lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b','));
     let mut address = peer;
-    while is_trusted(address)
+    while is_trusted(proxies, address)
         && let Some(before) = hops.next().and_then(parse)
     {
         address = before;

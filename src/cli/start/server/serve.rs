@@ -113,6 +113,9 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
         tracing::warn!("{warning}");
     }
     let mut web = running.web(|| page::page(args.page_release.unwrap_or_else(page::release)))?;
+    if let Some(warning) = web.as_ref().and_then(|web| running.hsts_warning(web)) {
+        tracing::warn!("{warning}");
+    }
     if args.until_joined
         && let Some(web) = &mut web
     {

@@ -132,13 +132,28 @@ pub(super) const fn days<T: From<u16> + ToString>() -> Syntax<T> {
 }
 
 fn whole_days<T: From<u16>>(text: &str) -> Result<T, String> {
+    let days = number_of_days(text).filter(|days| (1..=3650).contains(days)).map(T::from);
+    days.ok_or_else(|| format!("{text:?} is not a number of days; write 1 to 3650"))
+}
+
+fn number_of_days(text: &str) -> Option<u16> {
     const DAY_MS: u128 = 24 * 3600 * 1000;
-    let days = match units::duration_with_unit(text).map(|time| time.as_millis()) {
+    match units::duration_with_unit(text).map(|time| time.as_millis()) {
         Some(ms) if ms.is_multiple_of(DAY_MS) => u16::try_from(ms / DAY_MS).ok(),
         _ => text.parse().ok(),
-    };
-    let days = days.filter(|days| (1..=3650).contains(days)).map(T::from);
-    days.ok_or_else(|| format!("{text:?} is not a number of days; write 1 to 3650"))
+    }
+}
+
+pub(super) const HSTS: Syntax<Option<u16>> =
+    Syntax::new(Kind::Amount, "DAYS", hsts, |days| or_off(*days));
+
+/// The maximum catches a number of seconds, which would bind browsers for a lifetime.
+fn hsts(text: &str) -> Result<Option<u16>, String> {
+    match number_of_days(text) {
+        Some(days @ 0..=730) => Ok(Some(days)),
+        _ if text == "off" => Ok(None),
+        _ => Err(format!("{text:?} is not a number of days; write 0 to 730, or \"off\"")),
+    }
 }
 
 pub(super) const CAPACITY: Syntax<u32> = Syntax::new(Kind::Number, "N", capacity, u32::to_string);

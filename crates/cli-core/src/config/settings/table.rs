@@ -116,7 +116,7 @@ settings! {
         syntax: syntax::WEB_URLS,
         default: Vec::new(),
         default_in_words: Some("the server's host and port"),
-        example: Some("https://chat.example,https://chat1.example"),
+        example: Some("https://chat.example,https://n1.chat.example"),
     }
     /// Addresses or networks of reverse proxies in front of the web UI whose X-Forwarded-For header
     /// is trusted
@@ -125,6 +125,15 @@ settings! {
         syntax: syntax::NETWORKS,
         default: Vec::new(),
         example: Some("127.0.0.1"),
+    }
+    /// Days for which browsers insist on HTTPS and a valid certificate for the names in web_urls and
+    /// all names below them (HSTS). 0 makes browsers forget this
+    web_hsts: Given<Option<u16>> {
+        key: "web_hsts",
+        syntax: syntax::HSTS,
+        default: None,
+        example: Some("180d"),
+        since: 5,
     }
     /// TLS certificate chain for IRC, webhooks and the web UI. Reloaded automatically after renewal
     tls_cert: Option<Given<PathBuf>> {

@@ -24,7 +24,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For each syntax, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 30] = [
+const VALUES: [(&str, [&str; 3]); 31] = [
     ("node", ["1", "2", "3"]),
     ("data", ["\"/a\"", "/b", "/c"]),
     ("store", ["\"mongodb://a\"", "mongodb://b", "mongodb://c"]),
@@ -34,6 +34,7 @@ const VALUES: [(&str, [&str; 3]); 30] = [
     ("irc_name", ["\"a.example\"", "b.example", "c.example"]),
     ("web_urls", ["[\"https://a\", \"https://b:2\"]", "https://b", "https://c,http://localhost"]),
     ("web_proxies", ["[\"10.0.0.0/8\", \"::1/128\"]", "10.0.0.2/32", "fd00::/8,10.0.0.3/32"]),
+    ("web_hsts", ["180", "0", "off"]),
     ("acme_email", ["\"a@x\"", "b@x", "c@x"]),
     ("https_proxy", ["\"http://a:1\"", "http://b:2", "http://[::1]:3"]),
     ("no_proxy", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
