@@ -42,6 +42,7 @@ pub const PAGING: &str = "/v1/paging";
 pub const PASSWORD_LINKS: &str = "/v1/users/links";
 pub const PREFLIGHT: &str = "/v1/preflight";
 pub const PUSH: &str = "/v1/push";
+pub const PUSH_KEYS: &str = "/v1/push/keys";
 pub const QUOTAS: &str = "/v1/quotas";
 pub const REGISTRATION: &str = "/v1/registration";
 pub const RETENTION: &str = "/v1/retention";

@@ -14,6 +14,26 @@ pub struct PauseRequest {
 }
 
 #[derive(Debug, Deserialize, Serialize)]
+#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
+pub enum KeyRequest {
+    Rotate {},
+    /// Deletes the replaced keys, and ends their subscriptions.
+    EndOld {
+        #[serde(default)]
+        dry_run: bool,
+    },
+}
+
+/// A user with subscriptions that are bound to a replaced key.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct OldKeyUser {
+    pub user: String,
+    pub subscriptions: usize,
+    /// The user has no other subscription, so ending the old keys leaves them without push.
+    pub has_no_other: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
 pub struct PushOverview {
     pub paused: bool,
     /// The users who can log in, without bots.
@@ -26,6 +46,8 @@ pub struct PushOverview {
     pub rejected: Vec<Rejection>,
     #[serde(default)]
     pub paging: Gaps,
+    #[serde(default)]
+    pub old_key_users: Vec<OldKeyUser>,
 }
 
 /// The people whose last push a service has rejected with one HTTP status.

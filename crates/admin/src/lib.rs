@@ -27,6 +27,7 @@ mod probes;
 mod progress;
 mod propose;
 mod push;
+mod push_keys;
 mod recording;
 mod reply;
 mod retention;

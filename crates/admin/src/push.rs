@@ -3,6 +3,7 @@
 use crate::caller::Operator;
 use crate::peers;
 use crate::propose::{commit, current_node, noting_no_change};
+use crate::push_keys::old_key_users;
 use crate::reply::{AdminError, Reply};
 use crate::users::lists::recent_node;
 use axum::Json;
@@ -67,6 +68,7 @@ pub(crate) async fn overview(State(state): State<AdminState>, _: Operator) -> Re
             hosts: hosts(chat).into_iter().map(|(_, usage)| usage).collect(),
             servers,
             rejected: rejections(chat),
+            old_key_users: old_key_users(chat),
             paging: check.report(),
         }
     })))

@@ -5,7 +5,7 @@ use crate::route::{Route, get, post};
 use crate::users::{self, invitations, registration};
 use crate::{
     audit, backup, backup_job, backup_notes, drills, hook_test, hooks, links, monitoring, orders,
-    preflight, probes, push, retention, rooms, teams, verify,
+    preflight, probes, push, push_keys, retention, rooms, teams, verify,
 };
 use rustchat_admin_api as api;
 use rustchat_admin_api::hooks::TESTED_BYTES;
@@ -85,6 +85,7 @@ fn paging() -> Vec<Route> {
         post(api::HOOK_TEST, HOOK_TEST_BODY).command(hook_test::run, line::hooks::test),
         get(api::PUSH).command(push::overview, line::paging::push_status),
         post(api::PUSH, ADMIN_BODY).command(push::set_paused, line::paging::pause),
+        post(api::PUSH_KEYS, ADMIN_BODY).command(push_keys::handle, line::paging::change_keys),
         get(api::PAGING).optional(push::paging),
         get(api::TEAMS).command(teams::list, line::paging::list_teams),
         post(api::TEAMS, ADMIN_BODY).command(teams::handle, line::paging::change_team),

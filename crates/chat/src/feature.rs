@@ -87,6 +87,8 @@ pub enum Feature {
     Identities,
     /// An invitation reaches another cluster even if its user counts as a member here.
     RepeatedInvitations,
+    /// The push key can be replaced, and each subscription remembers its key.
+    PushKeyRotation,
 }
 
 impl Feature {
@@ -104,7 +106,8 @@ impl Feature {
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
-            | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations => 8,
+            | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
+            | PushKeyRotation => 8,
         })
     }
 }

@@ -471,6 +471,8 @@ pub const ROOM_PAGE: usize = 500;
 
 /// Devices of one user that get push. Each costs a request for every mention.
 pub const SUBSCRIPTIONS: usize = 10;
+/// Replaced push keys that subscriptions still use. They are in the cluster's row.
+pub const OLD_PUSH_KEYS: usize = 4;
 /// Length of an endpoint's URL, which is in its device's row.
 pub const ENDPOINT_BYTES: usize = 2048;
 /// Length of an endpoint's access token, and of its page's origin, which is in every push.

@@ -137,7 +137,7 @@ impl Gaps {
 }
 
 /// The report of the server with the latest state, among those whose version looks for gaps.
-fn reported(rows: &[NodeReport]) -> Option<&PushStatus> {
+pub(crate) fn reported(rows: &[NodeReport]) -> Option<&PushStatus> {
     let format = rows.iter().filter_map(NodeReport::fresh).map(|s| s.known_format).max()?;
     let current = rows.iter().filter_map(NodeReport::fresh).filter(|s| s.known_format == format);
     let reports = current.filter_map(|s| Some(((s.generation, s.applied), s.push.as_ref()?)));

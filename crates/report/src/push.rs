@@ -39,12 +39,23 @@ pub(crate) fn reason(rows: &[NodeReport], row: &NodeReport) -> Option<Reason> {
 pub(crate) fn document(row: &NodeReport) -> Value {
     let Some(push) = of(row) else { return Value::Null };
     let failing = push.failing.iter().map(|it| json!({ "host": it.host, "why": it.why }));
-    json!({ "failing": failing.collect::<Value>(), "state": state(push) })
+    json!({
+        "failing": failing.collect::<Value>(),
+        "old_key_subscriptions": push.old_key_subscriptions,
+        "state": state(push),
+    })
 }
 
 /// The state of push and of paging.
 pub fn lines(rows: &[NodeReport]) -> Vec<Line> {
-    server_lines(rows).into_iter().chain(paging::line(rows)).collect()
+    server_lines(rows).into_iter().chain(old_key_line(rows)).chain(paging::line(rows)).collect()
+}
+
+/// Counts the subscriptions that a rotation of the push key has not reached yet.
+fn old_key_line(rows: &[NodeReport]) -> Option<Line> {
+    let count = paging::reported(rows)?.old_key_subscriptions;
+    let text = format!("push subscriptions on an old key: {count}; see `rustchat push status`");
+    (count > 0).then_some(Line { kind: LineKind::Problem, text })
 }
 
 /// A summary, and a line for each failing host. Empty if no server has push on.

@@ -109,7 +109,9 @@ const fn of_attribute(attribute: &Attribute) -> Cause {
 
 const fn of_push(command: &PushCommand) -> Cause {
     match command {
-        PushCommand::SetKey(_) => Cause::Routine("PushKey"),
+        PushCommand::SetKey(_) | PushCommand::RotateKey(_) | PushCommand::EndKeys { .. } => {
+            Cause::Routine("PushKey")
+        }
         PushCommand::Reports(_) => Cause::Routine("PushReport"),
         PushCommand::NextRound { .. } => Cause::Push(PushOp::Urgent),
         PushCommand::Pause { .. } => Cause::Admin(AdminOp::PausePush),

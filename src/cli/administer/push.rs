@@ -1,8 +1,10 @@
 //! `rustchat push`.
 
 use clap::Subcommand;
-use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, Rejection, ServerProbes};
-use rustchat_admin_api::{Empty, PUSH, Request};
+use rustchat_admin_api::push::{
+    HostUsage, KeyRequest, PauseRequest, PushOverview, Rejection, ServerProbes,
+};
+use rustchat_admin_api::{Empty, PUSH, PUSH_KEYS, Request};
 use rustchat_cli_core::connection::api::{ask, execute};
 use rustchat_cli_core::console::json::print;
 use rustchat_cli_core::outcome::{End, Failure, Outcome};
@@ -18,6 +20,18 @@ pub enum PushCommand {
     /// Resume push notifications after a pause or a restore. Earlier non-urgent messages are not
     /// pushed
     Resume(CallArgs),
+    /// Replace the push (VAPID) key. Existing subscriptions keep working, and move to the new key
+    /// when their users open rustchat
+    RotateKey(CallArgs),
+    /// Delete the replaced push keys, and end the subscriptions that still use them. Names the
+    /// users who lose push
+    EndOldKeys {
+        /// Name the users, but change nothing
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        call: CallArgs,
+    },
 }
 
 pub(crate) async fn run(command: &PushCommand) -> Outcome {
@@ -25,6 +39,10 @@ pub(crate) async fn run(command: &PushCommand) -> Outcome {
         PushCommand::Status(call) => status(call).await,
         PushCommand::Pause(call) => execute(call, PUSH, &PauseRequest { paused: true }).await,
         PushCommand::Resume(call) => execute(call, PUSH, &PauseRequest { paused: false }).await,
+        PushCommand::RotateKey(call) => execute(call, PUSH_KEYS, &KeyRequest::Rotate {}).await,
+        PushCommand::EndOldKeys { dry_run, call } => {
+            execute(call, PUSH_KEYS, &KeyRequest::EndOld { dry_run: *dry_run }).await
+        }
     }
 }
 
@@ -34,7 +52,16 @@ pub(super) async fn overview(call: &CallArgs) -> Result<PushOverview, Failure> {
 
 async fn status(call: &CallArgs) -> Outcome {
     let overview = overview(call).await?;
-    let PushOverview { paused, people, subscribed, hosts, servers, rejected, paging } = &overview;
+    let PushOverview {
+        paused,
+        people,
+        subscribed,
+        hosts,
+        servers,
+        rejected,
+        paging,
+        old_key_users,
+    } = &overview;
     let state = match (servers.iter().any(|server| server.push == Some(true)), paused) {
         (false, _) => "off: set push = true on every server, and restart them",
         (true, true) => "paused until you run `rustchat push resume`",
@@ -56,6 +83,10 @@ async fn status(call: &CallArgs) -> Outcome {
     lines.extend(servers.iter().flat_map(server_lines));
     for Rejection { host, status, users } in rejected {
         lines.push(format!("{host} rejects the pushes to {} (HTTP {status})", users.join(", ")));
+    }
+    if !old_key_users.is_empty() {
+        let names = Vec::from_iter(old_key_users.iter().map(|it| it.user.as_str())).join(", ");
+        lines.push(format!("still on an old push key, until they open rustchat: {names}"));
     }
     lines.extend(paging.lines(usize::MAX));
     print(call.json, &overview, &lines.join("\n"))?;

@@ -118,7 +118,7 @@ fn rooms_and_limits(shell: &mut Shell) {
     shell.run("hook add, hook set, hook test, hook list, hook layout, hook revoke");
     shell.run("bot add, bot token");
     shell.run("team set, team list, team allow, team disallow, team delete");
-    shell.run("push status, push pause, push resume");
+    shell.run("push status, push pause, push resume, push rotate-key, push end-old-keys");
     // Nobody answers.
     shell.set("--within 10m", "--within 1s");
     shell.run_allowing("drill", &[1]);

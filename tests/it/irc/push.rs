@@ -25,6 +25,35 @@ fn offers_push(cluster: &Cluster) -> bool {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn after_a_rotation_an_app_must_reconnect_before_it_registers_a_new_endpoint() {
+    let service = PushService::start();
+    let mut cluster = service.serves(Cluster::setup()).of(1);
+    up(&mut cluster, 1);
+    create_ops(&cluster);
+    let alice = cluster.person("alice");
+    alice.send("#ops", &[]);
+    let token = add_token(&alice.known(), &["phone"]);
+    wait_until(LEADER, "the cluster has its key", || offers_push(&cluster).then_some(()));
+    let connect = || Irc::log_in(address(&cluster, 1), "alice", &token, "soju.im/webpush");
+    let [old, new] = [(); 2].map(|()| service.phone(PushKind::Irc).endpoint);
+    let [old, new] = [old, new].map(|endpoint| register(&endpoint.url.0, &endpoint));
+    let mut app = connect();
+    let old_key = app.expect(" VAPID=");
+    app.ask(&old, " WEBPUSH REGISTER :https");
+
+    cluster.done(&["push", "rotate-key"]);
+    assert_eq!(app.ask("VERSION", " VAPID="), old_key);
+    app.ask(&old, " WEBPUSH REGISTER :https");
+    app.ask(&new, "VAPID key has changed");
+    drop(app);
+    let mut app = connect();
+    assert_ne!(app.expect(" VAPID="), old_key);
+    app.ask(&new, " WEBPUSH REGISTER :https");
+    assert!(cluster.done(&["push", "end-old-keys"]).contains("no subscription uses"));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn an_app_with_a_token_gets_pushes_while_it_is_closed() {
     let service = PushService::start();
     let mut cluster = service.serves(Cluster::setup()).of(1);

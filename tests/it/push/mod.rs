@@ -7,6 +7,7 @@ mod device;
 mod drills;
 mod due;
 mod failures;
+mod keys;
 mod ntfy_server;
 mod real_ntfy;
 mod service;

@@ -22,6 +22,7 @@ fn push_begins_after_the_upgrade_and_an_old_client_acknowledges() {
     let phone = service.phone(PushKind::Web);
     assert_eq!(bob.subscribe(&phone.endpoint), Err(Refusal::OldServers));
     cluster.fails(75, &["push", "pause"]);
+    cluster.fails(75, &["push", "rotate-key"]);
     // The limit of three open ones does not hold for plain texts.
     for _ in 0..4 {
         alice.tell(&bob, "[!urgent] only a text");

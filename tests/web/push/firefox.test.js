@@ -77,6 +77,38 @@ async function renew({ alice, service }) {
   await alice.press("close");
 }
 
+async function rotateKey({ alice, cluster, service }) {
+  const keys = () => [...service.channels.values()].map((key) => key.toString("hex"));
+  const status = async () =>
+    JSON.parse(await cluster.run(["push", "status", "--json"], { mayFail: true }));
+  // An open page renews when it reconnects, and at once when its subscription is ended.
+  for (const trigger of [() => alice.reconnect(), () => cluster.run(["push", "end-old-keys"])]) {
+    const [old] = keys();
+    await cluster.run(["push", "rotate-key"]);
+    await trigger();
+    await becomes(() => keys().map((key) => key === old), [false]);
+    await command(alice, "/push test");
+    await says(alice, /Shown on this device/);
+    await alice.press("close");
+    assert.deepEqual((await status()).old_key_users, []);
+  }
+
+  // This is how iOS may refuse to subscribe outside a gesture.
+  await alice.page.evaluate(() => {
+    const { subscribe } = PushManager.prototype;
+    window.allowPush = () => (PushManager.prototype.subscribe = subscribe);
+    PushManager.prototype.subscribe = () => Promise.reject(new Error("no gesture"));
+  });
+  await cluster.run(["push", "rotate-key"]);
+  await alice.reconnect();
+  await alice.press("Push has stopped here");
+  assert.equal((await status()).subscribed, 0);
+  await alice.page.evaluate(() => void window.allowPush());
+  await alice.press("Turn on again");
+  await sendTest(alice, /Shown on this device/);
+  await alice.press("close");
+}
+
 async function losePermission({ alice }) {
   // This is how iOS may report a permission that it has granted.
   await alice.page.evaluate(async () => {
@@ -189,6 +221,7 @@ async function unsubscribe({ alice, cluster, service }) {
 const STEPS = {
   "the offer subscribes at a listed host, and a test says how far it got": subscribe,
   "an ended subscription and one with another key are renewed": renew,
+  "a rotated key is taken up, or the page says that push has stopped": rotateKey,
   "an undecided permission stops push only if the subscription is gone": losePermission,
   "the dialog names a pause and the levels": pause,
   "a push replaces the open page's notification without a sound": ringOnce,

@@ -294,6 +294,8 @@ export class Chat {
         break;
       case "warning":
         this.onWarning(explain(event.text));
+        // The servers also warn when they have ended this browser's subscription.
+        if (this.push?.isWanted) this.push.renewSoon();
     }
     this.onChange();
   }

@@ -187,7 +187,13 @@ export class Push {
     const present = await manager.getSubscription();
     // The servers drop an endpoint that its service has ended, while the browser may still have it.
     if (present && !(own && hasKey(present, info.key))) await unsubscribe();
-    await this.#register(manager, info.key);
+    try {
+      await this.#register(manager, info.key);
+    } catch (error) {
+      // Nothing has replaced the subscription, so the servers must not count on it either.
+      if (own && !(await manager.getSubscription())) await this.remove(own.device);
+      throw error;
+    }
   }
 
   /**
@@ -196,7 +202,8 @@ export class Push {
    */
   async #register(manager, key) {
     // Outside a gesture, iOS may refuse to subscribe even if it has a subscription.
-    const subscription = (await manager.getSubscription()) ?? (await subscribe(manager, key));
+    const present = await manager.getSubscription();
+    const subscription = present && hasKey(present, key) ? present : await subscribe(manager, key);
     try {
       await this.#chat.setAttribute({ subscribe: endpointOf(subscription) });
     } catch (cause) {
@@ -205,5 +212,7 @@ export class Push {
       throw new Error(`${explain(cause)} This browser's service is ${host}.`, { cause });
     }
     await this.refresh();
+    // The key was rotated in between, and the servers would sign with the wrong one.
+    if (this.info && hex(this.info.key) !== hex(key)) this.renewSoon();
   }
 }

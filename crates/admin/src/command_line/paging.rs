@@ -1,7 +1,7 @@
 //! The audit lines of the commands for push notifications, teams and drills.
 
 use super::{Line, time};
-use rustchat_admin_api::push::{DRILL_BOT, DrillRequest, PauseRequest};
+use rustchat_admin_api::push::{DRILL_BOT, DrillRequest, KeyRequest, PauseRequest};
 use rustchat_admin_api::teams::TeamRequest;
 
 pub(crate) fn push_status((): ()) -> Line {
@@ -10,6 +10,13 @@ pub(crate) fn push_status((): ()) -> Line {
 
 pub(crate) fn pause(PauseRequest { paused }: PauseRequest) -> Line {
     Line::new(if paused { "push pause" } else { "push resume" })
+}
+
+pub(crate) fn change_keys(request: KeyRequest) -> Line {
+    match request {
+        KeyRequest::Rotate {} => Line::new("push rotate-key"),
+        KeyRequest::EndOld { dry_run } => Line::new("push end-old-keys").flag("--dry-run", dry_run),
+    }
 }
 
 pub(crate) fn list_teams((): ()) -> Line {

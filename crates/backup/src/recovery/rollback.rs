@@ -49,6 +49,12 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
             names(active().filter(|user| user.awaits_password()))
         ));
     }
+    if !state.meta().push.key.0.is_empty() {
+        lines.push(format!(
+            "the push key is as of {at}. If you rotated it later, rotate it again. Devices that \
+             subscribed later get no push until their users open rustchat"
+        ));
+    }
     let paged = state.open_urgent().filter(|urgent| !urgent.is_drill);
     let senders: BTreeSet<_> =
         paged.filter_map(|urgent| state.owner(urgent.message.device)).collect();
@@ -87,6 +93,10 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
     let mut lines = Vec::new();
     if restored.meta().registration < old.meta().registration {
         lines.push("registration is less restricted again".to_owned());
+    }
+    if restored.meta().push.key_number < old.meta().push.key_number {
+        lines
+            .push("a replaced push key is in use again: run `rustchat push rotate-key`".to_owned());
     }
     let was_distrusted = |id| old.link(id).is_some_and(|later| later.trust == Trust::Distrusted);
     for row in restored.rows() {

@@ -2,13 +2,13 @@
 
 use crate::ids::{ConversationId, DeviceId, Seq, UserId};
 use crate::push::occasion::Occasion;
-use crate::push::subscription::Secret;
+use crate::push::subscription::{PushKey, Secret};
 use crate::push::team::ChangeTeam;
 
 /// Each may be repeated or delayed without harm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PushCommand {
-    /// Only the first key counts, because browsers bind their subscriptions to it.
+    /// Sets the first key. No effect if there is one.
     SetKey(Secret<Vec<u8>>),
     Pause {
         on: bool,
@@ -31,6 +31,13 @@ pub enum PushCommand {
     Drill(Drill),
     /// Proposed from [`crate::feature::Feature::Paging`] on.
     Team(ChangeTeam),
+    /// Replaces the key, if this one has the next number. This command and the next are proposed
+    /// from [`crate::feature::Feature::PushKeyRotation`] on.
+    RotateKey(PushKey),
+    /// Deletes the keys with a lower number, and ends the subscriptions that are bound to them.
+    EndKeys {
+        before: u32,
+    },
 }
 
 /// The result of one push.

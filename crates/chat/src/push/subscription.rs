@@ -23,6 +23,17 @@ pub struct ClusterPush {
     pub is_paused: bool,
     /// Log time of the last pause or resumption. Earlier messages are not pushed.
     pub since_ms: u64,
+    /// The number of `key`, which counts the rotations.
+    pub key_number: u32,
+    /// The replaced keys that subscriptions may still be bound to.
+    pub old_keys: Vec<PushKey>,
+}
+
+/// A VAPID key in PKCS #8, with its [`ClusterPush::key_number`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PushKey {
+    pub number: u32,
+    pub key: Secret<Vec<u8>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,6 +104,9 @@ pub struct Subscription {
     pub is_delayed: bool,
     /// The pushes that are due, but do not follow from the rest of the state.
     pub queued: Vec<QueuedPush>,
+    /// The [`ClusterPush::key_number`] when the endpoint was first subscribed. A Web Push service
+    /// accepts no other key for it.
+    pub key_number: u32,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -68,6 +68,8 @@ impl State {
             PushCommand::End { conversation, seq } => self.end_urgent(changes, conversation, seq),
             PushCommand::Drill(ref drill) => self.begin_drill(changes, drill),
             PushCommand::Team(ref change) => self.change_team(changes, change),
+            PushCommand::RotateKey(ref new) => self.rotate_push_key(new),
+            PushCommand::EndKeys { before } => self.end_push_keys(changes, before),
         }
     }
 
@@ -91,7 +93,11 @@ impl State {
                 old
             }
             None if others >= limits::SUBSCRIPTIONS => return Err(Refusal::TooManySubscriptions),
-            None => Subscription { since_ms: self.meta.last_at_ms, ..Subscription::default() },
+            None => Subscription {
+                since_ms: self.meta.last_at_ms,
+                key_number: self.meta.push.key_number,
+                ..Subscription::default()
+            },
         };
         if new.endpoint.auth != endpoint.auth {
             // The pushes with the old secret may have been rejected or unreadable.

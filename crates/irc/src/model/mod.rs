@@ -7,6 +7,7 @@ pub(super) mod login;
 pub(super) mod multiline;
 pub(super) mod page;
 pub(super) mod people;
+pub(super) mod push_key;
 pub(super) mod reactions;
 pub(super) mod replay;
 pub(super) mod send_window;

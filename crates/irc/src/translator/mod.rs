@@ -38,6 +38,7 @@ use super::model::login::Login;
 use super::model::multiline::Multiline;
 use super::model::page::PageEnds;
 use super::model::people::People;
+use super::model::push_key::AnnouncedKey;
 use super::model::reactions::RecentReactions;
 use super::model::replay::Replay;
 use super::model::send_window::SendWindow;
@@ -132,6 +133,7 @@ pub struct Translator {
     sends: SendWindow,
     multiline: Option<Box<Multiline>>,
     keepalive: Keepalive,
+    push_key: Option<Box<AnnouncedKey>>,
     /// The client has closed its side of the connection.
     input_ended: bool,
     /// The final `ERROR` line is in the output.
@@ -165,6 +167,7 @@ impl Translator {
             sends: SendWindow::default(),
             multiline: None,
             keepalive: Keepalive::new(now),
+            push_key: None,
             input_ended: false,
             closed: false,
         }

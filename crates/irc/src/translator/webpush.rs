@@ -4,6 +4,7 @@ use super::{Refusable, Translator, View};
 use crate::input::{Message, tag_value};
 use crate::line::Line;
 use crate::model::command::{PushRequest, REQUEST, Waiting};
+use crate::model::push_key::AnnouncedKey;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rustchat_chat::command::Attribute;
@@ -15,6 +16,8 @@ use rustchat_wire::message::Request;
 const USAGE: &str = "Usage: WEBPUSH REGISTER <endpoint> <keys>, or WEBPUSH UNREGISTER <endpoint>";
 const ONLY_TOKENS: &str =
     "Push needs a token instead of your password: run `rustchat irc add NAME`";
+
+const KEY_ROTATED: &str = "The server's VAPID key has changed: reconnect, and subscribe again";
 
 /// A key that is missing or unreadable stays empty, which the session refuses.
 fn endpoint(url: &str, keys: &str) -> Endpoint {
@@ -51,12 +54,20 @@ impl Translator {
     }
 
     /// The token for `RPL_ISUPPORT`.
-    pub(super) fn vapid(&self, view: View<'_>) -> Option<String> {
+    pub(super) fn vapid(&mut self, view: View<'_>) -> Option<String> {
         if !self.caps.has_push() {
             return None;
         }
-        let key = (view.push_key)()?;
-        Some(format!("VAPID={}", URL_SAFE_NO_PAD.encode(key)))
+        if self.push_key.is_none() {
+            let number = view.state.meta().push.key_number;
+            self.push_key = Some(Box::new(AnnouncedKey { number, public: (view.push_key)()? }));
+        }
+        Some(format!("VAPID={}", URL_SAFE_NO_PAD.encode(&self.push_key.as_ref()?.public)))
+    }
+
+    /// Whether a new endpoint of this client would be bound to a key that has been replaced.
+    fn has_old_push_key(&self, state: &State) -> bool {
+        self.push_key.as_ref().is_some_and(|key| key.number != state.meta().push.key_number)
     }
 
     pub(super) fn on_webpush(&mut self, state: &State, message: &Message) -> Refusable {
@@ -67,15 +78,18 @@ impl Translator {
             return fail("INVALID_PARAMS", "The endpoint is too long: use another push service");
         }
         let old = state.subscription(self.device).map(|(_, old)| &old.endpoint);
+        let is_registered = old.is_some_and(|old| old.url.0 == request.url);
         let change = match (request.subcommand.as_str(), message.params.len()) {
             ("REGISTER", 3) if !self.has_token(state) => return fail("FORBIDDEN", ONLY_TOKENS),
+            ("REGISTER", 3) if !is_registered && self.has_old_push_key(state) => {
+                return fail("FORBIDDEN", KEY_ROTATED);
+            }
             ("REGISTER", 3) => {
                 let new = endpoint(&request.url, message.param(2));
                 // Apps register at each login, and give up their endpoint if that fails.
                 (old != Some(&new)).then_some(Attribute::Subscribe(new))
             }
             ("UNREGISTER", 2) => {
-                let is_registered = old.is_some_and(|old| old.url.0 == request.url);
                 is_registered.then_some(Attribute::Unsubscribe { device: self.device })
             }
             _ => return fail("INVALID_PARAMS", USAGE),

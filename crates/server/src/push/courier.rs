@@ -5,6 +5,7 @@ use super::notice::{Content, Notice, Pick};
 use super::payload::{Payload, compose};
 use super::pusher::Pusher;
 use super::reports::Reporter;
+use super::signers::Signers;
 use super::takeover::later_servers;
 use crate::handle::ServerHandle;
 use crate::history::History;
@@ -27,7 +28,7 @@ pub(super) struct Courier<'a> {
     server: &'a ServerHandle,
     history: &'a History,
     pusher: &'a Pusher,
-    key: Vapid,
+    signers: Signers,
     reporter: Reporter,
     /// Made on demand, so that an unreadable file of roots is retried and shown like any failure.
     client: OnceCell<HttpsClient>,
@@ -41,14 +42,14 @@ impl<'a> Courier<'a> {
         server: &'a ServerHandle,
         history: &'a History,
         pusher: &'a Pusher,
-        key: Vapid,
         reporter: Reporter,
     ) -> io::Result<Self> {
         let thread = TaskThread::start("push")?;
         if !simulation::is_active() {
             drop(thread.enter(|| tokio::spawn(async { priority::lower_priority_moderately() })));
         }
-        Ok(Self { server, history, pusher, key, reporter, client: OnceCell::new(), thread })
+        let signers = Signers::default();
+        Ok(Self { server, history, pusher, signers, reporter, client: OnceCell::new(), thread })
     }
 
     pub(super) async fn deliver(&self, job: Job) -> Job {
@@ -74,8 +75,13 @@ impl<'a> Courier<'a> {
             return Some(notice.reports(job, Status::Skipped));
         }
         let now_ms = node.now_ms();
-        let (endpoint, payload) = state.read(|r| compose(&r.state, job, &notice, now_ms))?;
-        let reply = self.post(job, endpoint, payload, now_ms).await?;
+        let ((endpoint, payload), key) = state.read(|r| {
+            let (_, subscription) = r.state.subscription(job.device)?;
+            let key = r.state.push_key_of(subscription).clone();
+            Some((compose(&r.state, job, &notice, now_ms)?, key))
+        })?;
+        let signer = self.signers.get(key)?;
+        let reply = self.post(job, endpoint, payload, &signer, now_ms).await?;
         let answer = self.pusher.on_reply(job, &reply, later_servers(self.server));
         match answer {
             Answer::Final(status) => Some(notice.reports(job, status)),
@@ -101,6 +107,7 @@ impl<'a> Courier<'a> {
         job: &Job,
         endpoint: Endpoint,
         payload: Payload,
+        signer: &Vapid,
         now_ms: u64,
     ) -> Option<Reply> {
         let config = &self.pusher.config;
@@ -113,7 +120,7 @@ impl<'a> Courier<'a> {
             Ok(client) => client.clone(),
             Err(error) => return Some(error.into()),
         };
-        let authorization = self.key.authorization(&job.host, &config.contact, now_ms)?;
+        let authorization = signer.authorization(&job.host, &config.contact, now_ms)?;
         let send = async move {
             let request = match payload {
                 Payload::Ntfy(message) => push::ntfy_request(&endpoint, &message),

@@ -23,6 +23,7 @@ pub(crate) mod receipt;
 mod reports;
 mod rounds;
 mod schedule;
+mod signers;
 mod takeover;
 mod task;
 #[cfg(test)]

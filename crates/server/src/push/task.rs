@@ -50,7 +50,8 @@ pub(crate) fn start(
 
 async fn run(server: &ServerHandle, history: &History, pusher: &Pusher) -> io::Result<()> {
     let (reporter, submit_reports) = reports::start(server.clone());
-    let courier = Courier::new(server, history, pusher, cluster_key(server).await?, reporter)?;
+    wait_for_key(server).await?;
+    let courier = Courier::new(server, history, pusher, reporter)?;
     tokio::join!(
         scan(server, pusher),
         dispatch(server, pusher, &courier),
@@ -65,14 +66,15 @@ async fn run(server: &ServerHandle, history: &History, pusher: &Pusher) -> io::R
 }
 
 /// Waits for the cluster's key, and proposes one if there is none.
-async fn cluster_key(server: &ServerHandle) -> io::Result<Vapid> {
+async fn wait_for_key(server: &ServerHandle) -> io::Result<()> {
     let is_supported = |state: &State| state.supports(Feature::Push).then_some(());
     while server.propose_until(&[], KEY_TIME, is_supported).await.is_none() {}
     let proposal = [Command::Push(PushCommand::SetKey(Secret(new_push_key()?)))];
     let stored = |state: &State| Some(state.meta().push.key.0.clone()).filter(|it| !it.is_empty());
     loop {
         if let Some(key) = server.propose_until(&proposal, KEY_TIME, stored).await {
-            return Vapid::load(&key).ok_or_else(|| io::Error::other("the push key is invalid"));
+            let invalid = || io::Error::other("the push key is invalid");
+            return Vapid::load(&key).map(drop).ok_or_else(invalid);
         }
     }
 }

@@ -245,7 +245,9 @@ fn push(reporter: &StatusReporter) -> PushStatus {
         pages_nobody: gap.pages_nobody,
         ..PagingGap::default()
     };
+    let on_old_keys = reporter.server.state.read(|r| r.state.old_key_subscriptions().count());
     PushStatus {
+        old_key_subscriptions: u32::try_from(on_old_keys).unwrap_or(u32::MAX),
         is_on: reporter.push.config.is_on,
         is_paused: reporter.server.state.read(|r| r.state.meta().push.is_paused),
         failing: failing.map(|(host, why)| FailingHost { host: host.to_string(), why }).collect(),

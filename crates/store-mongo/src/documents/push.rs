@@ -8,11 +8,19 @@ use mongodb::bson::Bson;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
     AlertDetails, AlertFields, Cause, ClusterPush, DrillResult, Endpoint, FiringAlert, HookCalls,
-    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Severity, Subscription,
-    Tally, Team, Teams, Unreached, Urgent,
+    PushKey, PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Severity,
+    Subscription, Tally, Team, Teams, Unreached, Urgent,
 };
 
-document!(ClusterPush { key, is_paused as "paused", since_ms as "since": Sparse<Date> });
+document!(ClusterPush {
+    key,
+    is_paused as "paused",
+    since_ms as "since": Sparse<Date>,
+    key_number: Sparse,
+    old_keys: Sparse,
+});
+
+document!(PushKey { number, key });
 
 document!(Subscription {
     endpoint,
@@ -25,6 +33,7 @@ document!(Subscription {
     rejection,
     is_delayed as "delayed": Sparse,
     queued: Sparse,
+    key_number: Sparse,
 });
 
 document!(Endpoint { kind, url, public_key: Hex, auth, page, with_text });

@@ -192,6 +192,13 @@ conversion!(struct GatewayStatus = pb::GatewayStatus {
 });
 conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
 conversion!(struct BackupNote = pb::BackupNote { at_ms, node_id as seat: _ });
-conversion!(struct PushStatus = pb::PushStatus { is_on, is_paused, failing: _, gaps: _, more_gaps });
+conversion!(struct PushStatus = pb::PushStatus {
+    is_on,
+    is_paused,
+    failing: _,
+    gaps: _,
+    more_gaps,
+    old_key_subscriptions,
+});
 conversion!(struct PagingGap = pb::PagingGap { kind, name, pages_nobody, unreached: _ });
 conversion!(struct FailingHost = pb::FailingHost { host, why });

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
     Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
-    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
-    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
+    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKey,
+    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
     Subscription, Tally, Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgent,
 };
 
@@ -33,6 +33,8 @@ conversion!(enum PushCommand = pb::change_push::Change {
     End { conversation: _, seq: _ } = End(pb::UrgentRef),
     Drill(drill: _) = Drill,
     Team(change: _) = Team,
+    RotateKey(key: _) = RotateKey,
+    EndKeys { before } = EndKeysBefore,
 });
 conversion!(struct Report = pb::PushReport {
     device: _,
@@ -67,7 +69,14 @@ conversion!(struct HookCalls = pb::HookCalls {
 });
 conversion!(enum Alert = pb::hook_post::Alert { Firing(id) = Firing, Resolved(id) = Resolved });
 
-conversion!(struct ClusterPush = pb::ClusterPush { key: _, is_paused, since_ms });
+conversion!(struct ClusterPush = pb::ClusterPush {
+    key: _,
+    is_paused,
+    since_ms,
+    key_number,
+    old_keys: _,
+});
+conversion!(struct PushKey = pb::PushKey { number, key: _ });
 conversion!(numbers PushKind, "kind of push" { Web = 0, Ntfy = 1, Irc = 2 });
 conversion!(struct Endpoint = pb::PushEndpoint {
     kind: _,
@@ -88,6 +97,7 @@ conversion!(struct Subscription = pb::SubscriptionRow {
     rejection,
     is_delayed,
     queued: _,
+    key_number,
 });
 conversion!(struct Pushed = pb::PushedRow { conversation: _, upto: _, at_ms, count });
 conversion!(struct (ConversationId, Seq, u32) = pb::UrgentRound (conversation: _, seq: _, round));

@@ -8,8 +8,8 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
 use rustchat_chat::push::{
     Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
-    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
-    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
+    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKey,
+    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
     Subscription, Tally, Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgency,
     Urgent,
 };
@@ -17,6 +17,10 @@ use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
 fn secret(rng: &mut StdRng) -> Secret<Vec<u8>> {
     Secret(blob(rng, 20).to_vec())
+}
+
+fn key(rng: &mut StdRng) -> PushKey {
+    PushKey { number: rng.random(), key: secret(rng) }
 }
 
 pub(super) fn kind(rng: &mut StdRng) -> PushKind {
@@ -81,7 +85,7 @@ fn report(rng: &mut StdRng) -> Report {
 
 pub(super) fn command(rng: &mut StdRng) -> PushCommand {
     let conversation = conversation(rng);
-    match rng.random_range(0..8) {
+    match rng.random_range(0..10) {
         0 => PushCommand::SetKey(secret(rng)),
         1 => PushCommand::Pause { on: rng.random(), since_ms: rng.random() },
         2 => PushCommand::Reports(list(rng, 0, report)),
@@ -95,6 +99,8 @@ pub(super) fn command(rng: &mut StdRng) -> PushCommand {
             version: rng.random(),
             action: TeamAction::Delete(text(rng)),
         }),
+        7 => PushCommand::RotateKey(key(rng)),
+        8 => PushCommand::EndKeys { before: rng.random() },
         _ => PushCommand::Drill(Drill {
             id: rng.random(),
             bot: user(rng),
@@ -127,7 +133,13 @@ pub(super) fn alert(rng: &mut StdRng) -> Option<Alert> {
 }
 
 pub(super) fn of_cluster(rng: &mut StdRng) -> ClusterPush {
-    ClusterPush { key: secret(rng), is_paused: rng.random(), since_ms: rng.random() }
+    ClusterPush {
+        key: secret(rng),
+        is_paused: rng.random(),
+        since_ms: rng.random(),
+        key_number: rng.random(),
+        old_keys: list(rng, 0, key),
+    }
 }
 
 pub(super) fn drill(rng: &mut StdRng) -> DrillResult {
@@ -153,6 +165,7 @@ pub(super) fn subscription(rng: &mut StdRng) -> Subscription {
         shown_ms,
         rejection,
         is_delayed: rng.random(),
+        key_number: rng.random(),
         queued: list(rng, 0, |rng| QueuedPush {
             kind: [QueuedKind::Unanswered, QueuedKind::Withdrawn, QueuedKind::Caution]
                 [rng.random_range(0..3)],

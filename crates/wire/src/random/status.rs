@@ -173,6 +173,7 @@ fn push(rng: &mut StdRng) -> PushStatus {
         failing,
         gaps: list(rng, 0, gap),
         more_gaps: rng.random(),
+        old_key_subscriptions: rng.random(),
     }
 }
 

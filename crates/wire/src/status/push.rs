@@ -13,6 +13,8 @@ pub struct PushStatus {
     pub gaps: Vec<PagingGap>,
     /// The number of gaps that are not listed.
     pub more_gaps: u32,
+    /// The number of subscriptions that are bound to a replaced VAPID key.
+    pub old_key_subscriptions: u32,
 }
 
 /// A webhook, team or open urgent message that addresses somebody who cannot be paged.

@@ -112,6 +112,15 @@ impl PushService {
         Phone { endpoint, name, shared: Arc::clone(&self.shared) }
     }
 
+    /// Like a browser, subscribes with the key that the device's server offers at present.
+    #[track_caller]
+    pub fn subscribe_with_current_key(&self, device: &mut Device) -> Phone {
+        let phone = self.subscribe_on(device);
+        let key = device.push_info().key;
+        self.shared.ledger.lock().subscribers.get_mut(&phone.name).unwrap().bind(key);
+        phone
+    }
+
     /// A phone that listens to a topic of ntfy.
     pub fn topic(&self, name: &str) -> Phone {
         let url = Secret(format!("{}/{name}", self.url()));

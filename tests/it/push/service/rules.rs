@@ -26,6 +26,11 @@ impl Subscriber {
         Self { kind, keys, vapid_key: None, salts: BTreeSet::new() }
     }
 
+    /// Binds the subscription to a VAPID key. Without this, its first push does.
+    pub fn bind(&mut self, key: Vec<u8>) {
+        self.vapid_key = Some(key);
+    }
+
     /// Returns the payload of a request that breaks no rule.
     pub fn open(&mut self, request: &Request, origin: &str) -> anyhow::Result<String> {
         let header = |name| request.header(name).unwrap_or_default();

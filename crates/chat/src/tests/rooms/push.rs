@@ -9,7 +9,8 @@ use crate::command::{
 use crate::ids::{ChangeId, ConversationId, Format, Seq};
 use crate::limits;
 use crate::push::{
-    Endpoint, HookCalls, Occasion, PagingWarning, PushCommand, PushKind, Report, Secret, Status,
+    Endpoint, HookCalls, Occasion, PagingWarning, PushCommand, PushKey, PushKind, Report, Secret,
+    Status,
 };
 use crate::refusal::Refusal;
 use crate::rows::{Notify, RoomRole};
@@ -238,4 +239,71 @@ fn a_subscription_that_someone_else_ends_is_lost_until_the_user_subscribes_again
     world.administer(BOB, UserAction::Disable);
     world.administer(BOB, UserAction::Enable);
     assert_eq!(world.state.login_warning(user(BOB)), Some(PagingWarning::PushLost));
+}
+
+fn browser(name: impl std::fmt::Display) -> Attribute {
+    Attribute::Subscribe(Endpoint {
+        url: Secret(format!("https://push.example/{name}")),
+        public_key: vec![4; 65],
+        auth: Secret(vec![1; 16]),
+        page: "https://chat.example".to_owned(),
+        ..Endpoint::default()
+    })
+}
+
+/// The key's only byte is its number.
+fn rotation(number: u8) -> PushCommand {
+    PushCommand::RotateKey(PushKey { number: number.into(), key: Secret(vec![number]) })
+}
+
+fn signing_key(world: &World, number: u8) -> Option<u8> {
+    let (_, subscription) = world.state.subscription(device(number))?;
+    Some(world.state.push_key_of(subscription).0[0])
+}
+
+#[test]
+fn an_endpoint_keeps_its_key_until_it_is_replaced_or_the_key_is_ended() {
+    let mut world = subscribed();
+    let keys = |world: &World| [1, 2, 3].map(|number| signing_key(world, number));
+    world.push(PushCommand::SetKey(Secret(vec![0])));
+    world.ask(ALICE, browser("alice")).unwrap();
+    world.ask(CAROL, browser("carol")).unwrap();
+    [1, 1, 3].into_iter().for_each(|number| world.push(rotation(number)));
+    world.ask(ALICE, browser("renewed")).unwrap();
+    world.ask(CAROL, browser("carol")).unwrap();
+    assert_eq!(keys(&world), [Some(1), Some(1), Some(0)]);
+
+    world.push(rotation(2));
+    // It was proposed before the second rotation, so it spares that rotation's old key.
+    world.push(PushCommand::EndKeys { before: 1 });
+    world.push(PushCommand::EndKeys { before: 3 });
+    assert_eq!(keys(&world), [Some(1), Some(2), None]);
+    assert_eq!(world.state.meta().push.old_keys.len(), 1);
+    assert_eq!(world.state.login_warning(user(CAROL)), Some(PagingWarning::PushLost));
+}
+
+#[test]
+fn a_rotation_never_drops_a_key_that_is_in_use() {
+    let mut world = subscribed();
+    let most = u8::try_from(limits::OLD_PUSH_KEYS).unwrap();
+    for number in 0..=most {
+        let Attribute::Subscribe(endpoint) = browser(number) else { unreachable!() };
+        world.add_token(ALICE, 100 + number, None, HookCalls::default());
+        let changes = &mut Default::default();
+        world.state.subscribe(changes, user(ALICE), device(100 + number), &endpoint).unwrap();
+        world.push(rotation(number + 1));
+    }
+    assert_eq!(world.state.meta().push.key_number, u32::from(most));
+    world.ask(ALICE, Attribute::Unsubscribe { device: device(100) }).unwrap();
+    world.push(rotation(most + 1));
+    let kept = world.state.meta().push.old_keys.iter().map(|old| old.number);
+    assert!(kept.eq(1..=u32::from(most)));
+}
+
+#[test]
+fn format_7_keeps_its_push_key() {
+    let mut world = World::of_format(Format(7));
+    world.push(PushCommand::SetKey(Secret(vec![0])));
+    world.push(rotation(1));
+    assert_eq!(world.state.meta().push.key.0, [0]);
 }
