@@ -100,7 +100,7 @@ async function rotateKey({ alice, cluster, service }) {
     PushManager.prototype.subscribe = () => Promise.reject(new Error("no gesture"));
   });
   await cluster.run(["push", "rotate-key"]);
-  await alice.reconnect();
+  await alice.page.evaluate(() => new BroadcastChannel("rustchat push").postMessage("changed"));
   await alice.press("Push has stopped here");
   assert.equal((await status()).subscribed, 0);
   await alice.page.evaluate(() => void window.allowPush());
