@@ -151,6 +151,7 @@ fn registers(person: usize) -> Command {
         device_key: Bytes::from_static(&[8; 32]),
         session: LoginId(device(person).0),
         invite: None,
+        proof: Default::default(),
     })
 }
 

@@ -238,6 +238,7 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
                 password,
                 key: None,
                 invite: String::new(),
+                factor: Default::default(),
             }))
             .is_err()
         {

@@ -55,7 +55,13 @@ fn read_across_cut(cluster: &Cluster, alone: u32, attempt: u8) -> Option<()> {
 
 fn register_and_write(client: &mut Raw, name: String) -> Option<ConversationId> {
     let password = "a password of alice".to_owned();
-    let credentials = Credentials { name, password, key: None, invite: String::new() };
+    let credentials = Credentials {
+        name,
+        password,
+        key: None,
+        invite: String::new(),
+        factor: Default::default(),
+    };
     client.send(&Request::Register(credentials));
     let user = client.until_sent_away("the login", |message| match message {
         Reply::Authenticated { user, .. } => Some(user),

@@ -115,6 +115,8 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
         no_replay: false,
         calls,
         hook: Some(id),
+        code: None,
+        operator_device: None,
     };
     add_token(&admin.server, token).await?;
     if let Some(warning) = describe(&admin.server, device)?.warning() {

@@ -16,7 +16,9 @@ use crate::rows::{
 };
 use crate::shards::ShardCommand;
 use crate::space::SpaceCommand;
+use crate::users::factor::{Enrolment, GivenCode, LoginProof};
 use crate::users::irc::{IrcProfile, ReplayGap};
+use crate::users::login_policy::LoginPolicy;
 use bytes::Bytes;
 
 pub use crate::requester::{Requester, SessionRef, Target};
@@ -41,6 +43,8 @@ pub enum Command {
     SetPassword(SetPassword),
     /// Sets who may register.
     SetRegistration(Registration),
+    /// No effect unless its version is the next one. Proposed from [`Feature::SecondFactor`] on.
+    SetLoginPolicy(LoginPolicy),
     /// Sets [`crate::rows::Meta::backup_recipients`]. Proposed from [`Feature::BackupJob`] on.
     SetBackupRecipients(Vec<String>),
     /// Changes [`crate::rows::Meta::backup_copiers`]. Proposed from [`Feature::BackupJob`] on.
@@ -147,6 +151,7 @@ pub struct Register {
     /// BLAKE3 hash of an invitation's code, if given. If invitations are required, the registration
     /// consumes it.
     pub invite: Option<[u8; 32]>,
+    pub proof: LoginProof,
 }
 
 /// A login with the password.
@@ -165,6 +170,7 @@ pub struct AddDevice {
     /// The user's number of password changes when the password was verified. If it has changed
     /// since, the command is refused.
     pub passwords: u64,
+    pub proof: LoginProof,
 }
 
 /// A login with a token.
@@ -190,6 +196,32 @@ pub struct RemoveDevice {
     pub by: SessionRef,
     /// Identifies this request in its result.
     pub change: ChangeId,
+    /// Also revokes [`crate::state::State::descendants_for`] the requesting device.
+    pub with_descendants: bool,
+}
+
+/// A user changes their own second factor.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeFactor {
+    pub user: UserId,
+    /// The requesting session, which must belong to this user.
+    pub by: SessionRef,
+    /// Identifies this request in its result.
+    pub change: ChangeId,
+    /// See [`AddDevice::passwords`]. Ignored by [`FactorAction::Confirm`].
+    pub passwords: u64,
+    /// A code of the current factor, if there is one.
+    pub code: Option<GivenCode>,
+    pub action: FactorAction,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FactorAction {
+    /// Sets the factor and its recovery codes, or replaces them.
+    Enrol(Box<Enrolment>),
+    Remove,
+    /// Records that the requesting device has given a code, so that it can sign operator logins.
+    Confirm,
 }
 
 /// Changes a password after the old one was verified.
@@ -352,6 +384,10 @@ pub enum Attribute {
         root: MessageId,
         on: bool,
     },
+    /// The requesting device has shown the user's new devices up to this time.
+    DevicesSeen {
+        upto_ms: u64,
+    },
 }
 
 /// The leader has looked up the messages that a room's deletions refer to.
@@ -455,6 +491,8 @@ pub enum AccountCommand {
     ChangeUser(ChangeUser),
     /// Proposed from [`Feature::PasswordLinks`] on.
     ChoosePassword(ChoosePassword),
+    /// Proposed from [`Feature::SecondFactor`] on.
+    ChangeFactor(ChangeFactor),
     Erase(Erase),
     /// Marks the invitation whose code has this hash as used.
     RevokeInvitation([u8; 32]),
@@ -543,7 +581,10 @@ pub enum UserAction {
         link: PasswordLink,
         keep_devices: bool,
     },
-    /// Revokes devices, tokens or hooks of the user.
+    /// Removes the second factor. This and the next one need [`Feature::SecondFactor`].
+    ResetFactor,
+    CancelPasswordLink,
+    /// Revokes devices, tokens or hooks of the user, and the unused tokens and links that they made.
     Revoke(Vec<DeviceId>),
     SetOperator(bool),
     SetEmergency(bool),
@@ -593,6 +634,10 @@ pub struct AddToken {
     pub no_replay: bool,
     pub hook: Option<ConversationId>,
     pub calls: HookCalls,
+    /// Required of a user with a second factor.
+    pub code: Option<GivenCode>,
+    /// For [`Requester::Operator`]: the device that signed the operator's login, if any.
+    pub operator_device: Option<DeviceId>,
 }
 
 /// One request to a webhook. It is dropped if the hook's last post about the same subject had the

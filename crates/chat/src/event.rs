@@ -33,6 +33,10 @@ pub enum Event {
         /// The device's new epoch, which no session has.
         epoch: u64,
     },
+    /// A user's second factor, or the list of their new devices, changed. Goes only to that user.
+    SecurityChanged {
+        user: UserId,
+    },
     /// The result of an account change that a session requested.
     Changed {
         /// The device of the requesting session.

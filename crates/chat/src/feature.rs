@@ -87,6 +87,8 @@ pub enum Feature {
     Identities,
     /// An invitation reaches another cluster even if its user counts as a member here.
     RepeatedInvitations,
+    /// Second factors, the login policy, and [`crate::rows::Device::access`].
+    SecondFactor,
     /// The push key can be replaced, and each subscription remembers its key.
     PushKeyRotation,
 }
@@ -107,7 +109,7 @@ impl Feature {
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
             | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
-            | PushKeyRotation => 8,
+            | SecondFactor | PushKeyRotation => 8,
         })
     }
 }

@@ -143,6 +143,14 @@ impl fmt::Display for MessageId {
     }
 }
 
+impl DeviceId {
+    /// The first digits, which identify a device in lists and commands.
+    pub fn short(self) -> String {
+        const DIGITS: usize = 12;
+        self.to_string().chars().take(DIGITS).collect()
+    }
+}
+
 impl ClusterId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
     pub fn parse(text: &str) -> Option<Self> {

@@ -21,6 +21,7 @@ pub mod refusal;
 pub mod rooms;
 pub mod rows;
 pub mod search;
+pub mod secret;
 pub mod shards;
 pub mod space;
 pub mod state;

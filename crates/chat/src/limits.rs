@@ -384,6 +384,8 @@ pub const INVITATION_TIME: Duration = Duration::from_secs(365 * 86_400);
 pub const DEVICE_LINK_TIME: Duration = Duration::from_secs(10 * 60);
 /// Bytes of the page's URL in such a link: the longest DNS name, with a scheme and a port.
 pub const DEVICE_LINK_URL_BYTES: usize = 300;
+/// New devices of which a user is told at a time.
+pub const NEW_DEVICES_LISTED: usize = 100;
 /// Devices that are listed for a user: the newest ones, and current ones before revoked ones. A
 /// frame could hold more.
 pub const DEVICES_LISTED: usize = 1024;
@@ -629,6 +631,19 @@ pub const PASSWORDS_PER_ADDRESS: usize = PASSWORDS / 2;
 pub const PASSWORD_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES: usize = 1024;
+/// The most that the minimum length of passwords can be set to, in characters.
+pub const MIN_PASSWORD_CHARS: u32 = 128;
+/// Recovery codes that come with a second factor.
+pub const RECOVERY_CODES: usize = 10;
+/// Wrong codes of a second factor before the first delay: people mistype.
+pub const FREE_CODES: u32 = 5;
+/// The delay after the last of them. Each further wrong code doubles it.
+pub const FIRST_CODE_DELAY_MS: u64 = 30_000;
+/// The longest delay. Three of a million codes are valid at a time, so guessing for a month at this
+/// rate succeeds with a chance of 0.2 %.
+pub const MAX_CODE_DELAY_MS: u64 = 3_600_000;
+/// How long a device may repeat its login with the same code, in case the answer was lost.
+pub const CODE_RETRY_MS: u64 = 600_000;
 /// Pairs of name and address whose failed logins are remembered.
 pub const FAILED_LOGINS: usize = 4096;
 /// Read markers in one frame of a client: several times what a well-behaved client sends at once.

@@ -139,6 +139,20 @@ pub enum Refusal {
     TeamTooLarge,
     TooManyMutes,
     WrongDrillCode,
+    /// The user has a second factor, and gave no code.
+    CodeNeeded,
+    WrongCode,
+    /// The TOTP code is right, but it or a later one was accepted before.
+    CodeUsed,
+    /// After several wrong codes, TOTP codes are not checked for a while.
+    CodeDelayed,
+    /// The user has no second factor, and needs one for this.
+    EnrolmentNeeded,
+    PasswordTooShort,
+    /// An operator's login lacks the signature of a device that has given a code.
+    DeviceUnconfirmed,
+    /// The policy does not allow the user to remove their second factor.
+    FactorRequired,
 }
 
 impl Refusal {
@@ -262,6 +276,23 @@ impl Refusal {
         (Self::TeamTooLarge, 60, "a team has at most 50 members, and a cluster 100 teams"),
         (Self::TooManyMutes, 61, "you have muted 500 conversations: unmute one first"),
         (Self::WrongDrillCode, 62, "this is not the code in the drill's push notification"),
+        (Self::CodeNeeded, 63, "this needs a code from your authenticator app, or a recovery code"),
+        (
+            Self::WrongCode,
+            64,
+            "wrong code: check it and your phone's clock, or use a recovery code",
+        ),
+        (Self::CodeUsed, 65, "this code was already used: wait for the next one"),
+        (Self::CodeDelayed, 66, "too many wrong codes: try again later, or use a recovery code"),
+        (Self::EnrolmentNeeded, 67, "this needs a second factor: run `rustchat factor setup`"),
+        (Self::PasswordTooShort, 68, "this password is too short: choose a longer one"),
+        (
+            Self::DeviceUnconfirmed,
+            69,
+            "operators with a second factor need a device that has given a code: run \
+             `rustchat factor confirm` on this machine",
+        ),
+        (Self::FactorRequired, 70, "this cluster requires a second factor: replace it instead"),
     ];
 
     /// The stable code, from 1.
@@ -279,6 +310,11 @@ impl Refusal {
             Self::MessageLost => Some(Self::UploadGone),
             refusal => Some(refusal),
         }
+    }
+
+    /// Whether this is about a second factor or the login policy.
+    pub fn is_about_login_policy(self) -> bool {
+        (Self::CodeNeeded..=Self::FactorRequired).contains(&self)
     }
 
     /// Whether the same request may succeed a moment later, or on another server.

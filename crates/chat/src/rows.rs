@@ -14,7 +14,10 @@ use crate::refusal::Refusal;
 use crate::rooms::{Attention, MissedMention, Switch, Switches};
 use crate::shards::ShardMap;
 use crate::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
+use crate::users::device_access::DeviceAccess;
+use crate::users::factor::Factor;
 use crate::users::irc::{IrcDevice, IrcProfile};
+use crate::users::login_policy::LoginPolicy;
 use bytes::Bytes;
 
 pub use crate::rooms::role::RoomRole;
@@ -92,6 +95,7 @@ pub struct Meta {
     /// The servers whose nightly job copies its backups off the host, so that a lost setting is
     /// noticed. At most [`crate::limits::NODES`], oldest first.
     pub backup_copiers: Vec<NodeId>,
+    pub login_policy: LoginPolicy,
 }
 
 /// Who may register.
@@ -167,6 +171,14 @@ impl User {
         }
     }
 
+    /// Counts a change of the password. Whoever guessed codes with the old one can no longer do so.
+    pub(crate) fn count_new_password(&mut self) {
+        self.passwords += 1;
+        if let Some(factor) = &mut self.account.factor {
+            factor.wrong = None;
+        }
+    }
+
     pub fn is_active(&self) -> bool {
         self.account.status == UserStatus::Active
     }
@@ -217,6 +229,8 @@ pub struct Account {
     pub identity: Vec<String>,
     pub password_link: PasswordLink,
     pub drill: DrillResult,
+    /// A new password keeps it, because an intruder may be the one who receives that password.
+    pub factor: Option<Box<Factor>>,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.
@@ -229,6 +243,17 @@ pub struct PasswordLink {
     /// [`Meta::began_ms`] when the link was made. A restore or a recovery ends the link, because
     /// its use may be among the lost entries.
     pub began_ms: u64,
+    /// `None` before [`crate::feature::Feature::SecondFactor`].
+    pub origin: Option<LinkOrigin>,
+}
+
+/// When a [`PasswordLink`] was made, and by whom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkOrigin {
+    /// Milliseconds of UNIX time.
+    pub at_ms: u64,
+    /// The device that signed the operator's login, if any.
+    pub by: Option<DeviceId>,
 }
 
 /// A user's own settings. All are defaults before [`crate::feature::Feature::Attributes`].
@@ -296,6 +321,7 @@ pub struct Device {
     /// The name given by its user, with the limits of a token's label; may be empty.
     pub name: String,
     pub push: Option<Box<Subscription>>,
+    pub access: DeviceAccess,
 }
 
 /// The settings of a token for a bot, a webhook or an IRC client.
@@ -348,6 +374,22 @@ impl Device {
         self.token.as_ref()?.hook
     }
 
+    /// When the device got its current token. A revoked device that logs in again keeps
+    /// `added_at_ms`.
+    pub fn granted_at_ms(&self) -> u64 {
+        self.access.granted_at_ms.unwrap_or(self.added_at_ms)
+    }
+
+    /// Whether this is a valid token or device link with which nobody has logged in.
+    pub fn is_unused_token(&self) -> bool {
+        !self.revoked && self.seen_at_ms == 0 && self.token.is_some() && self.hook().is_none()
+    }
+
+    /// Its name, or else the label of its token; may be empty.
+    pub fn name_or_label(&self) -> &str {
+        if self.name.is_empty() { self.label() } else { &self.name }
+    }
+
     /// Empty if the device has none.
     pub fn label(&self) -> &str {
         self.token.as_ref().map_or("", |token| &token.label)
@@ -371,6 +413,7 @@ impl Device {
             token: None,
             name: String::new(),
             push: None,
+            access: DeviceAccess::default(),
         }
     }
 }

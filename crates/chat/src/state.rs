@@ -101,6 +101,7 @@ impl State {
                 Command::RemoveDevice(remove) => self.remove_device(&mut changes, remove),
                 Command::SetPassword(set) => self.set_password(&mut changes, set),
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
+                Command::SetLoginPolicy(policy) => self.set_login_policy(*policy),
                 Command::SetBackupRecipients(keys) => self.set_backup_recipients(keys),
                 Command::SetBackupCopying { node_id, is_on } => {
                     self.set_backup_copying(*node_id, *is_on);

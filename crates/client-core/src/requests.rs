@@ -503,7 +503,7 @@ fn frame(request: u32, question: &Question) -> Request {
         Question::IrcAccess => Request::IrcAccess { request },
         Question::Devices => Request::Devices { request },
         Question::Certify => Request::Certify { request },
-        Question::Revoke(device) => Request::Revoke { request, device: *device },
+        &Question::Revoke(device) => Request::Revoke { request, device, with_descendants: false },
         Question::ChangePassword(p) => Request::ChangePassword(ChangePassword {
             request,
             old: p.old.clone(),

@@ -148,7 +148,6 @@ convert!(partial ClientMsg = wire::message::Request {
     Fetch(value),
     Lookup { request, name },
     Devices { request },
-    Revoke { request, device },
     ChangePassword(value),
     NewToken { request, token },
     IrcAccess { request },
@@ -168,8 +167,10 @@ convert!(partial ClientMsg = wire::message::Request {
     Self::ChangeRoom { request, room, action, .. } => {
         ClientMsg::ChangeRoom { request, room, action: action.convert()? }
     },
+    Self::Revoke { request, device, .. } => ClientMsg::Revoke { request, device },
     _ => return None,
 } into {
+    Self::Revoke { request, device } => Inner::Revoke { request, device, with_descendants: false },
     Self::FetchMessage { request, conversation, message } => {
         Inner::FetchMessage { request, conversation, message, with_changes: false }
     },

@@ -133,7 +133,7 @@ pub struct DeviceInfo {
 
 convert!(struct DeviceInfo = wire::message::DeviceInfo {
     id, added_at_ms, seen_at_ms, revoked, own,
-});
+} and { added_by: None });
 
 /// Who is online and who is writing, of the users with whom this one has a direct conversation or a
 /// small room. See [`Client::presence`](crate::Client::presence).

@@ -13,7 +13,7 @@ use hyper::{Method, Response, header};
 use hyper_util::rt::TokioIo;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::client::{decode_reply, encode_request};
-use rustchat_wire::message::{Hello, Purpose, Reply, Request, Welcome};
+use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request, Welcome};
 use serde_json::Value;
 use std::io;
 use std::time::Duration;
@@ -55,7 +55,8 @@ pub struct Greeted {
 impl Greeted {
     pub async fn connect(address: &str, security: Security) -> Result<Self, LoginError> {
         let mut conn = dial::dial(address, CONNECT_TIMEOUT, security).await?;
-        let hello = Request::Hello(Hello { purpose: Purpose::Admin, ..dial::hello() });
+        let features = ClientFeatures::SECOND_FACTOR;
+        let hello = Request::Hello(Hello { purpose: Purpose::Admin, features, ..dial::hello() });
         match exchange(&mut conn, &hello, CONNECT_TIMEOUT).await? {
             Reply::Welcome(welcome) => Ok(Self { conn, welcome }),
             other => Err(error_of(other)),

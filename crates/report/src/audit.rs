@@ -9,7 +9,7 @@ use std::net::IpAddr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AuditKind {
-    /// An authorized command, whatever its result.
+    /// An authorized command, or a user's change to access or roles, whatever its result.
     Admin,
     Login,
     /// A login, registration or command that was not allowed.
@@ -38,6 +38,9 @@ pub struct Record {
     pub from: Option<IpAddr>,
     /// `chat`, `irc`, `hook`, `operator` or `local`.
     pub via: Option<String>,
+    /// The ID of the acting device, if known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<String>,
     /// More than 1 if the record summarizes a burst of similar events.
     pub count: u64,
     pub text: String,

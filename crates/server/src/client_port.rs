@@ -60,11 +60,19 @@ impl ClientPort {
             PeerKind::Guest => {
                 Box::pin(relay::serve_guest(&self.relay, connection, challenge, permit)).await
             }
-            PeerKind::Operator => {
+            PeerKind::Operator(features) => {
                 let Some(administration) = self.administration.as_deref() else { return Ok(()) };
                 let admin = Arc::clone(&self.admin);
-                Box::pin(serve_remote(administration, admin, connection, challenge, peer, permit))
-                    .await
+                Box::pin(serve_remote(
+                    administration,
+                    admin,
+                    connection,
+                    challenge,
+                    features,
+                    peer,
+                    permit,
+                ))
+                .await
             }
             PeerKind::Cluster => {
                 let served =

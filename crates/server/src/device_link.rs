@@ -1,9 +1,9 @@
 //! Makes the links that log one browser in, for `rustchat devices add` and for the page.
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
-use qrcode::{EcLevel, QrCode};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
+use rustchat_chat::secret::Secret;
 use rustchat_wire::message::NewToken;
 use rustchat_wire::web::{DeviceLink, LinkSecret, link_hash};
 
@@ -19,7 +19,13 @@ impl NewLink {
     /// The link works once the cluster has this token.
     pub fn token(&self) -> NewToken {
         let token_hash = link_hash(&self.secret);
-        NewToken { device: self.device, token_hash, label: LABEL.to_owned(), no_replay: false }
+        NewToken {
+            device: self.device,
+            token_hash,
+            label: LABEL.to_owned(),
+            no_replay: false,
+            code: Secret::default(),
+        }
     }
 
     pub fn url(&self, page: &str) -> String {
@@ -29,15 +35,14 @@ impl NewLink {
 
     pub(crate) fn answer(&self, request: u32, page: &str) -> DeviceLink {
         let link = self.url(page);
-        let code = QrCode::with_error_correction_level(&link, EcLevel::L);
-        let modules = code.map(QrCode::into_colors).unwrap_or_default();
+        let (qr_width, qr) = crate::qr::modules(&link);
         DeviceLink {
             request,
             link,
             device: self.device,
             valid_ms: u32::try_from(limits::DEVICE_LINK_TIME.as_millis()).unwrap_or(u32::MAX),
-            qr_width: u32::try_from(modules.len().isqrt()).unwrap_or_default(),
-            qr: modules.into_iter().map(|module| module.select(1, 0)).collect(),
+            qr_width,
+            qr,
         }
     }
 }

@@ -49,6 +49,7 @@ mod open_store;
 mod placement;
 mod presence;
 mod propose;
+mod qr;
 mod read_limit;
 mod read_markers;
 mod recent_sends;

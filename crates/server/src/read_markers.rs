@@ -132,6 +132,7 @@ mod tests {
                 device_key: Bytes::new(),
                 session: LoginId::default(),
                 invite: None,
+                proof: Default::default(),
             })
         };
         let send = Command::Send(Send {

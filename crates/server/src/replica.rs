@@ -321,7 +321,9 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             Event::Attached { device, epoch, .. } => Audience::Attached(*device, *epoch),
             Event::DeviceRefused { device, .. } => Audience::LoggingIn(*device),
             Event::Revoked { device, epoch } => Audience::Revoked(*device, *epoch),
-            Event::ReadTime { user, .. } | Event::DetailsChanged { user: Some(user), .. } => {
+            Event::ReadTime { user, .. }
+            | Event::SecurityChanged { user }
+            | Event::DetailsChanged { user: Some(user), .. } => {
                 Audience::Users(Arc::new(vec![*user]))
             }
             Event::PersonChanged { .. } | Event::ProfileChanged { .. } => Audience::Watchers,

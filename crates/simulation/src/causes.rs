@@ -48,6 +48,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::RemoveDevice(_) => Cause::User(UserOp::RevokeDevice),
         Command::SetPassword(_) => Cause::User(UserOp::ChangePassword),
         Command::SetRegistration(_) => Cause::Admin(AdminOp::Registration),
+        Command::SetLoginPolicy(_) => Cause::Routine("LoginPolicy"),
         Command::SetBackupRecipients(_) | Command::SetBackupCopying { .. } => {
             Cause::Routine("BackupJob")
         }
@@ -101,6 +102,7 @@ const fn of_attribute(attribute: &Attribute) -> Cause {
         Attribute::ConfirmDrill { .. } => Cause::Push(PushOp::ConfirmDrill),
         Attribute::Mute { .. } => Cause::Push(PushOp::Mute),
         Attribute::AwayUntil { .. } => Cause::Push(PushOp::Away),
+        Attribute::DevicesSeen { .. } => Cause::Routine("DevicesSeen"),
         Attribute::SeeMentions { .. } => Cause::Routine("SeeMentions"),
         Attribute::FollowThread { .. } => Cause::Routine("FollowThread"),
         Attribute::TeamMembers { .. } => Cause::Push(PushOp::ChangeShift),
@@ -164,6 +166,7 @@ const fn of_account(command: &AccountCommand) -> Cause {
         }
         AccountCommand::AddUsers(_) => Cause::Admin(AdminOp::AddUsers),
         AccountCommand::ChoosePassword(_) => Cause::Admin(AdminOp::PasswordLink),
+        AccountCommand::ChangeFactor(_) => Cause::Routine("ChangeFactor"),
         AccountCommand::Erase(_) => Cause::Admin(AdminOp::Erase),
         AccountCommand::RevokeInvitation(_) => Cause::Admin(AdminOp::RevokeInvitation),
         AccountCommand::AddToken(_)
@@ -177,7 +180,9 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::Rename(_) => AdminOp::RenameUser,
             UserAction::ResetWithLink { .. } => AdminOp::PasswordLink,
             UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
-            UserAction::Revoke(_) => AdminOp::RevokeDevices,
+            UserAction::Revoke(_) | UserAction::ResetFactor | UserAction::CancelPasswordLink => {
+                AdminOp::RevokeDevices
+            }
             UserAction::SetOperator(_)
             | UserAction::SetEmergency(_)
             | UserAction::SetIdentity(_) => AdminOp::Operator,

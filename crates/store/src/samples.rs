@@ -132,6 +132,7 @@ impl Sample {
                 device_key: Bytes::new(),
                 session: LoginId([user; 16]),
                 invite: None,
+                proof: Default::default(),
             })
         };
         let cluster = Command::InitCluster { cluster: ClusterId([1; 16]), name: "west".to_owned() };

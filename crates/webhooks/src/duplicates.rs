@@ -169,6 +169,8 @@ mod tests {
             no_replay: false,
             calls: Default::default(),
             hook: Some(OPS),
+            code: None,
+            operator_device: None,
         };
         let commands = [
             Command::InitCluster { cluster: CLUSTER, name: "west".into() },

@@ -4,6 +4,7 @@ use crate::convert::conversion;
 use crate::convert::with::{fixed, narrow};
 use crate::pb;
 use rustchat_chat::ids::DeviceId;
+use rustchat_chat::secret::Secret;
 
 /// A device of the user that logs in with a token alone.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +15,8 @@ pub struct NewToken {
     pub label: String,
     /// An IRC client with this token gets no replay of missed messages.
     pub no_replay: bool,
+    /// A code of the second factor; empty if the user has none.
+    pub code: Secret<String>,
 }
 
 /// How a user's IRC clients connect.
@@ -45,6 +48,7 @@ conversion!(struct NewToken = pb::NewToken {
     token_hash: fixed("token hash"),
     label,
     no_replay,
+    code: _,
 } except { request: 0 });
 
 conversion!(struct IrcAccess = pb::IrcAccess {

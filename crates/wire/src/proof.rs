@@ -13,6 +13,14 @@ pub fn login(cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Vec
 }
 
 /// See [`LOGIN`].
+const OPERATOR_LOGIN: &[u8] = b"rustchat operator login 1";
+
+/// Like [`login`], for the login of the device's user as an operator.
+pub fn operator_login(cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Vec<u8> {
+    [OPERATOR_LOGIN, &cluster.0, &device.0, challenge].concat()
+}
+
+/// See [`LOGIN`].
 const VISIT: &[u8] = b"rustchat device visit 1";
 /// No other text that is signed with a server's key starts with this.
 const CERTIFICATE: &[u8] = b"rustchat device certificate 1";

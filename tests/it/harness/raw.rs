@@ -140,6 +140,7 @@ impl Raw {
             password,
             key: self.key,
             invite: String::new(),
+            factor: Default::default(),
         }));
         self.authenticated();
     }
@@ -153,6 +154,7 @@ impl Raw {
             password,
             key: self.key,
             invite: String::new(),
+            factor: Default::default(),
         }));
         self.authenticated();
     }

@@ -42,6 +42,7 @@ fn no_entry_of_the_log_registers_such_a_name() {
                 device_key: Default::default(),
                 session: LoginId([3; 16]),
                 invite: None,
+                proof: Default::default(),
             })],
         );
         let ready = |event: &Event| matches!(event, Event::Attached { .. });
@@ -75,6 +76,7 @@ fn a_server_registers_nobody_who_looks_like_somebody_else() {
             password,
             key: None,
             invite: String::new(),
+            factor: Default::default(),
         }));
         raw.until("the refusal", |message| match message {
             Reply::SessionRefused { refusal, .. } => Some(refusal),

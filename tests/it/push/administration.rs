@@ -152,7 +152,7 @@ fn whoever_logs_out_a_device_with_a_subscription_is_warned() {
     });
     let warning = ends(&eve.known().command("devices", &["revoke", &first.to_string()]), 0);
     assert!(warning.contains("received your push notifications"), "{warning}");
-    laptop.raw.send(&Request::Revoke { request: 1, device: second });
+    laptop.raw.send(&Request::Revoke { request: 1, device: second, with_descendants: false });
     laptop.raw.until("the warning", |reply| match reply {
         Reply::Warning { text, .. } => text.contains("your push notifications").then_some(()),
         _ => None,

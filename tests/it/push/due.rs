@@ -74,7 +74,11 @@ fn nothing_is_pushed_that_was_read_or_deleted_or_whose_reader_has_lost_access() 
     });
     ends(&alice.run(&["--send", "spared", "--delete", &regretted], &[]), 0);
     owner.change(ops, RoomAction::Remove { user: removed.raw.user, reason: String::new() });
-    leaver.raw.send(&Request::Revoke { request: 1, device: leaver.raw.device });
+    leaver.raw.send(&Request::Revoke {
+        request: 1,
+        device: leaver.raw.device,
+        with_descendants: false,
+    });
     cluster.done(&["user", "revoke", "revoked", "--all"]);
     cluster.done(&["user", "disable", "disabled"]);
     cluster.done(&["user", "enable", "disabled"]);

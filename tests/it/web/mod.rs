@@ -219,7 +219,8 @@ fn a_server_makes_a_device_link_for_the_page() {
     assert_logged_in(socket.ask(&Request::Register(alice("a long password"))));
     socket.ask(&Request::Resume { cursor: Cursor::default(), have: Vec::new() });
     let mut ask = |url: &str| {
-        let request = Request::NewDeviceLink { request: 1, url: url.to_owned() };
+        let request =
+            Request::NewDeviceLink { request: 1, url: url.to_owned(), code: Default::default() };
         socket.send(&encode_frame(&encode_request(&request)));
         loop {
             match socket.receive().unwrap() {

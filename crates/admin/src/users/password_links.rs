@@ -43,7 +43,7 @@ impl Validity {
         let Self { expires_at_ms, began_ms } = self;
         let hash = blake3::Hash::from_hex(code_hash)
             .map_err(|_| AdminError::malformed("a link needs a code_hash of 64 hex digits"))?;
-        Ok(PasswordLink { code_hash: *hash.as_bytes(), expires_at_ms, began_ms })
+        Ok(PasswordLink { code_hash: *hash.as_bytes(), expires_at_ms, began_ms, origin: None })
     }
 }
 

@@ -123,7 +123,13 @@ async fn token(user: &BenchClient) -> anyhow::Result<String> {
     let token_hash = *blake3::hash(&token.secret).as_bytes();
     let deadline = Instant::now() + DEADLINE;
     loop {
-        let new = NewToken { device, token_hash, label: "bench".to_owned(), no_replay: false };
+        let new = NewToken {
+            device,
+            token_hash,
+            label: "bench".to_owned(),
+            no_replay: false,
+            code: Default::default(),
+        };
         match user.client.add_token(new).await {
             Err(ClientError::Refused(Refusal::OldServers)) if Instant::now() < deadline => {
                 sleep(SETTLE).await;

@@ -4,17 +4,8 @@ use crate::ids::{ConversationId, Seq};
 use crate::limits;
 use crate::push::occasion::QueuedPush;
 use crate::refusal::Refusal;
-use std::fmt;
 
-/// A value that `Debug` does not print.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub struct Secret<T>(pub T);
-
-impl<T> fmt::Debug for Secret<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("(secret)")
-    }
-}
+pub use crate::secret::Secret;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterPush {

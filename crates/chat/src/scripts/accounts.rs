@@ -15,7 +15,8 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 
-const LINK: PasswordLink = PasswordLink { code_hash: [3; 32], expires_at_ms: 1 << 50, began_ms: 0 };
+const LINK: PasswordLink =
+    PasswordLink { code_hash: [3; 32], expires_at_ms: 1 << 50, began_ms: 0, origin: None };
 
 pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
     let known = state.users.keys().copied().choose(rng);
@@ -37,6 +38,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
                 session: LoginId(rng.random()),
                 after: 0,
                 passwords: linked.map_or(0, |user| user.passwords),
+                proof: Default::default(),
             },
             code_hash: LINK.code_hash,
             password_hash: format!("$argon2id${}", rng.random::<u64>()),
@@ -57,6 +59,8 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
                 .copied()
                 .choose(rng)
                 .and_then(|room| state.is_bot(user).then_some(room)),
+            code: None,
+            operator_device: None,
         }),
         4..7 => AccountCommand::HookPost(HookPost {
             device: state.hooks().choose(rng).map_or(own, |(row, _)| row.id),

@@ -59,6 +59,7 @@ pub fn message_to_remote_user(number: u8) -> Vec<Command> {
             device_key: Bytes::new(),
             session: LoginId([number; 16]),
             invite: None,
+            proof: Default::default(),
         }),
         Command::Send(Send {
             device: device(number),

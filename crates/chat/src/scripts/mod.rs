@@ -98,6 +98,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             session: login(rng),
             after: rng.random_range(0..3),
             passwords: rng.random_range(0..2),
+            proof: Default::default(),
         }),
         4..7 => {
             let count = rng.random_range(0..5);
@@ -110,6 +111,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             device: device(rng.random_range(0..9)),
             by: session(rng, state),
             change: ChangeId([1; 16]),
+            with_descendants: false,
         }),
         12 => Command::SetRegistration(
             *[Registration::Open, Registration::Open, Registration::Invite, Registration::Closed]
@@ -160,7 +162,16 @@ fn register(rng: &mut StdRng) -> Register {
     let device_key = Bytes::from_static(b"key");
     let session = login(rng);
     let invite = rng.random_bool(0.7).then(|| [rng.random_range(0..3); 32]);
-    Register { name, password_hash, device, token_hash, device_key, session, invite }
+    Register {
+        name,
+        password_hash,
+        device,
+        token_hash,
+        device_key,
+        session,
+        invite,
+        proof: Default::default(),
+    }
 }
 
 fn advance(rng: &mut StdRng, state: &State) -> Advance {

@@ -24,13 +24,20 @@ fn add(owner: u64, number: u8, passwords: u64, after: u64) -> Command {
         session: LoginId([100 + number; 16]),
         after,
         passwords,
+        proof: Default::default(),
     })
 }
 
 fn remove(number: u8, by: SessionRef) -> Command {
     let user = user(1);
     let device = device(number);
-    Command::RemoveDevice(RemoveDevice { user, device, by, change: CHANGE })
+    Command::RemoveDevice(RemoveDevice {
+        user,
+        device,
+        by,
+        change: CHANGE,
+        with_descendants: false,
+    })
 }
 
 fn set(hash: &str, passwords: u64, keep_devices: bool) -> Command {

@@ -20,6 +20,7 @@ fn register(number: u8, invite: Option<u8>) -> Command {
         device_key: Bytes::new(),
         session: LoginId([number; 16]),
         invite: invite.map(|code| [code; 32]),
+        proof: Default::default(),
     })
 }
 

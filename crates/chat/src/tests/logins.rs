@@ -64,6 +64,7 @@ fn each_login_raises_the_epoch_and_a_repeat_does_not() {
         session: login(60),
         after: 3,
         passwords: 0,
+        proof: Default::default(),
     });
     let events = state.apply(0, &[add.clone(), attach(9, 61, 4), add]).events;
     assert_eq!(epochs(&events), [4, 5], "the later login stands");
@@ -124,6 +125,7 @@ fn a_late_login_does_not_take_over_the_device() {
         session: login(60),
         after: 1,
         passwords: 0,
+        proof: Default::default(),
     });
     let events = state.apply(0, &[attach(1, 49, 1), late]).events;
     let refused = |session| Event::DeviceRefused { device, session: login(session), refusal };

@@ -141,6 +141,7 @@ fn row(command: &Command) -> Row {
         Command::RemoveDevice(_) => Row::RemoveDevice,
         Command::SetPassword(_) => Row::SetPassword,
         Command::SetRegistration(_)
+        | Command::SetLoginPolicy(_)
         | Command::SetBackupRecipients(_)
         | Command::SetBackupCopying { .. } => Row::SetRegistration,
         Command::Invite(_) => Row::Invite,
@@ -238,6 +239,7 @@ fn command(row: Row, actor: Actor) -> Command {
                 device_key,
                 session,
                 invite,
+                proof: Default::default(),
             })
         }
         Row::AddDevice => Command::AddDevice(AddDevice {
@@ -249,11 +251,16 @@ fn command(row: Row, actor: Actor) -> Command {
             // The revocation raised the epoch, and a login with the password starts from there.
             after: if own == device(12) { 2 } else { epoch },
             passwords: 0,
+            proof: Default::default(),
         }),
         Row::Attach => Command::Attach(Attach { device: own, token_hash, session, after: epoch }),
-        Row::RemoveDevice => {
-            Command::RemoveDevice(RemoveDevice { user, device: device(11), by, change })
-        }
+        Row::RemoveDevice => Command::RemoveDevice(RemoveDevice {
+            user,
+            device: device(11),
+            by,
+            change,
+            with_descendants: false,
+        }),
         Row::SetPassword => Command::SetPassword(SetPassword {
             user,
             by,
@@ -334,6 +341,7 @@ fn state() -> State {
             session: LoginId([100 + number; 16]),
             after: 0,
             passwords: 0,
+            proof: Default::default(),
         })
     };
     let say = |number: u8, to: u64| {
@@ -356,7 +364,8 @@ fn state() -> State {
     let topic = String::new();
     let create = RoomAction::Create { name, topic, private: false };
     let role = |number, role| RoomAction::SetRole { user: user(number), role };
-    let remove = RemoveDevice { user: user(1), device: device(12), by, change };
+    let remove =
+        RemoveDevice { user: user(1), device: device(12), by, change, with_descendants: false };
     let attach =
         Attach { device: device(1), token_hash: [1; 32], session: LoginId([60; 16]), after: 1 };
     state.apply(
@@ -399,6 +408,8 @@ fn add_token(by: Requester, change: ChangeId) -> Command {
         no_replay: false,
         calls: Default::default(),
         hook: None,
+        code: None,
+        operator_device: None,
     };
     Command::Account(AccountCommand::AddToken(add))
 }

@@ -3,6 +3,7 @@
 
 mod account;
 mod edits;
+mod factors;
 mod invitations;
 mod irc;
 mod links;
@@ -177,6 +178,7 @@ fn founded() -> Entry {
             device_key: Bytes::new(),
             session: LoginId([k; 16]),
             invite: None,
+            proof: Default::default(),
         })
     };
     let names = [(1, "alice"), (2, "bob"), (3, "carol")];
@@ -402,6 +404,7 @@ fn a_recovery_begins_a_generation_once_and_leaves_numbers_out() {
             device_key: Bytes::new(),
             session: LoginId([number; 16]),
             invite: None,
+            proof: Default::default(),
         })
     };
     state.apply(2000, &[register("alice", 1)]);

@@ -65,6 +65,8 @@ fn token(owner: u64, number: u8, hook: Option<ConversationId>) -> AddToken {
         no_replay: false,
         calls: Default::default(),
         hook,
+        code: None,
+        operator_device: None,
     }
 }
 
@@ -190,6 +192,7 @@ fn a_link_becomes_an_ordinary_device_but_not_in_earlier_formats() {
             session: LoginId([12; 16]),
             after: 0,
             passwords: 0,
+            proof: Default::default(),
         };
         state.apply(0, &[Command::AddDevice(pair)]);
         assert_eq!(state.may_attach(device(11), &[12; 32]), Ok(()));
@@ -214,6 +217,7 @@ fn links_add_only_a_bounded_number_of_devices() {
             session: LoginId([12; 16]),
             after: 0,
             passwords: 0,
+            proof: Default::default(),
         };
         if let Some(outcome) = state.token_outcome(&link) {
             assert_eq!(outcome, Err(Refusal::TooManyTokens));
@@ -305,7 +309,13 @@ fn a_token_creates_no_token_and_revokes_no_hook() {
     let by = SessionRef { device: device(11), epoch: 1 };
     let another = AddToken { by: Requester::User { user: bot, by }, ..token(BOT.into(), 12, None) };
     assert_eq!(state.token_outcome(&another), Some(Err(Refusal::NotAllowed)));
-    let remove = RemoveDevice { user: bot, device: device(BOT), by, change: ChangeId::default() };
+    let remove = RemoveDevice {
+        user: bot,
+        device: device(BOT),
+        by,
+        change: ChangeId::default(),
+        with_descendants: false,
+    };
     state.apply(0, &[Command::RemoveDevice(remove)]);
     assert_eq!(post(&mut state, 1, 1, 1), Ok(true));
 }

@@ -12,7 +12,7 @@ use crate::state::State;
 
 impl State {
     pub(crate) fn remove_device(&mut self, changes: &mut Changes, remove: &RemoveDevice) {
-        let RemoveDevice { user, device, by, change } = *remove;
+        let RemoveDevice { user, device, by, change, with_descendants } = *remove;
         if self.is_superseded(by) {
             return;
         }
@@ -27,18 +27,32 @@ impl State {
             result => result,
         };
         emit_change_result(changes, by, change, result);
-        if result.is_ok() {
-            self.revoke_own(changes, by, &[device]);
+        if result.is_err() {
+            return;
         }
+        let mut devices = vec![device];
+        if with_descendants {
+            devices.extend(self.descendants_for(by.device, device).iter().map(|row| row.id));
+        } else if device == by.device {
+            // A logout cancels nothing: the user may have made a token here for use elsewhere.
+            return self.revoke(changes, device);
+        }
+        self.revoke_own(changes, user, by, &devices);
     }
 
     /// Tells a user who logs out other devices if that ends a push subscription. They may not know
     /// which device holds it.
-    fn revoke_own(&mut self, changes: &mut Changes, by: SessionRef, devices: &[DeviceId]) {
+    fn revoke_own(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        by: SessionRef,
+        devices: &[DeviceId],
+    ) {
         if devices.iter().any(|id| *id != by.device && self.subscription(*id).is_some()) {
             changes.warn(by.device, PagingWarning::SubscriptionEnded);
         }
-        devices.iter().for_each(|id| self.revoke(changes, *id));
+        self.revoke_with_unused(changes, user, devices);
     }
 
     pub(crate) fn set_password(&mut self, changes: &mut Changes, set: &SetPassword) {
@@ -52,7 +66,7 @@ impl State {
             let owned = self.valid_devices(set.user).filter(|row| row.hook().is_none());
             let others: Vec<_> =
                 owned.map(|row| row.id).filter(|id| *id != set.by.device).collect();
-            self.revoke_own(changes, set.by, &others);
+            self.revoke_own(changes, set.user, set.by, &others);
         }
     }
 
@@ -72,7 +86,7 @@ impl State {
             return Err(Refusal::BadCredentials);
         }
         user.password_hash.clone_from(&set.password_hash);
-        user.passwords += 1;
+        user.count_new_password();
         changes.users.insert(set.user);
         Ok(true)
     }
@@ -100,6 +114,7 @@ impl State {
         self.edit_device(device, |row| {
             row.revoked = true;
             row.token_hash = [0; 32];
+            row.access.code = None;
         });
     }
 

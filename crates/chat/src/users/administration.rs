@@ -26,6 +26,7 @@ impl State {
             AccountCommand::AddUsers(add) => self.add_users(changes, add),
             AccountCommand::ChangeUser(request) => self.change_user(changes, request),
             AccountCommand::ChoosePassword(choice) => self.choose_password(changes, choice),
+            AccountCommand::ChangeFactor(request) => self.change_factor(changes, request),
             AccountCommand::Erase(erase) => self.erase(changes, erase),
             AccountCommand::RevokeInvitation(code_hash) => drop(self.use_up(Some(*code_hash))),
             AccountCommand::AddToken(add) => self.add_token(changes, add),
@@ -122,10 +123,14 @@ impl State {
             UserAction::Rename(name) => user.name.as_str() == name,
             UserAction::ResetPassword { password_hash, .. } => user.password_hash == *password_hash,
             UserAction::ResetWithLink { link, .. } => user.account.password_link == *link,
-            UserAction::Revoke(devices) => devices.iter().all(|id| {
-                self.device(*id)
-                    .is_some_and(|device| device.row.user == user.id && device.row.revoked)
-            }),
+            UserAction::Revoke(devices) => {
+                devices.iter().all(|id| {
+                    self.device(*id)
+                        .is_some_and(|device| device.row.user == user.id && device.row.revoked)
+                }) && self.unused_tokens_from(user.id, devices).is_empty()
+            }
+            UserAction::ResetFactor => user.account.factor.is_none(),
+            UserAction::CancelPasswordLink => user.account.password_link == PasswordLink::default(),
             UserAction::SetOperator(on) => user.account.operator == *on,
             UserAction::SetEmergency(on) => user.account.emergency == *on,
             UserAction::SetIdentity(identity) => user.account.identity == *identity,
@@ -154,6 +159,9 @@ impl State {
             UserAction::ResetWithLink { .. } => self.require(Feature::PasswordLinks),
             UserAction::Revoke(devices) if !devices.iter().all(is_own) => {
                 Err(Refusal::NoSuchDevice)
+            }
+            UserAction::ResetFactor | UserAction::CancelPasswordLink => {
+                self.require(Feature::SecondFactor)
             }
             UserAction::SetEmergency(_) => self.require(Feature::Leavers),
             UserAction::SetIdentity(identity) => self.check_identity(identity),
@@ -243,7 +251,12 @@ impl State {
                 self.reset(changes, &mut user, *keep_devices);
                 user.account.password_link = *link;
             }
-            UserAction::Revoke(devices) => devices.iter().for_each(|id| self.revoke(changes, *id)),
+            UserAction::Revoke(devices) => self.revoke_with_unused(changes, id, devices),
+            UserAction::ResetFactor => {
+                user.account.factor = None;
+                changes.events.push(Event::SecurityChanged { user: id });
+            }
+            UserAction::CancelPasswordLink => user.account.password_link = PasswordLink::default(),
             UserAction::SetOperator(on) => {
                 user.account.operator = *on;
                 user.account.was_operator = !on && self.supports(Feature::Leavers);
@@ -266,7 +279,7 @@ impl State {
     fn reset(&mut self, changes: &mut Changes, user: &mut User, keep_devices: bool) {
         user.password_hash.clear();
         user.account.password_link = PasswordLink::default();
-        user.passwords += 1;
+        user.count_new_password();
         if !keep_devices {
             // Anyone who knew the old password could have created tokens, but not hooks.
             let logins = self.valid_devices(user.id).filter(|row| row.hook().is_none());

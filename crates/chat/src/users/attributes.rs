@@ -32,6 +32,7 @@ impl Attribute {
             | Self::TeamMembers { .. } => Feature::Paging,
             Self::SeeMentions { .. } => Feature::SeenMentions,
             Self::FollowThread { .. } => Feature::Threads,
+            Self::DevicesSeen { .. } => Feature::SecondFactor,
             _ => Feature::Attributes,
         }
     }
@@ -59,6 +60,7 @@ impl Attribute {
             | Self::Mute { .. }
             | Self::AwayUntil { .. }
             | Self::SeeMentions { .. }
+            | Self::DevicesSeen { .. }
             | Self::FollowThread { .. } => Ok(()),
             Self::TeamMembers { members, .. } if members.len() > limits::TEAM_MEMBERS => {
                 Err(Refusal::TeamTooLarge)
@@ -176,6 +178,9 @@ impl State {
             }
             Attribute::FollowThread { conversation, root, on } => {
                 self.follow_thread(changes, responder(*conversation), *root, *on)?
+            }
+            Attribute::DevicesSeen { upto_ms } => {
+                self.see_devices(changes, user, own_device, *upto_ms)
             }
             Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
             Attribute::Favourite { conversation, on: true } => {

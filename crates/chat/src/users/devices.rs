@@ -6,12 +6,14 @@ use crate::changes::Changes;
 use crate::command::{AddDevice, Attach, Register};
 use crate::event::Event;
 use crate::feature::Feature;
-use crate::ids::{DeviceId, LogIndex, LoginId, UserId};
+use crate::ids::{DeviceId, LoginId, UserId};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::rows::{self, Account, User};
 use crate::state::{Device, State};
-use crate::users::irc::IrcDevice;
+use crate::users::device_access::DeviceAccess;
+use crate::users::factor::LoginProof;
+use crate::users::gate::Arrival;
 
 /// A device as requested by a registration or by a login with the password or a link.
 struct DeviceRequest<'a> {
@@ -21,6 +23,9 @@ struct DeviceRequest<'a> {
     key: &'a bytes::Bytes,
     session: LoginId,
     after: u64,
+    proof: &'a LoginProof,
+    /// The device that made its password link, if any.
+    added_by: Option<DeviceId>,
 }
 
 impl State {
@@ -30,7 +35,7 @@ impl State {
     }
 
     pub(crate) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
-        let result = self.try_add_device(changes, at_ms, add);
+        let result = self.try_add_device(changes, at_ms, add, None);
         self.emit_login_result(changes, add.device, add.session, result);
     }
 
@@ -39,6 +44,7 @@ impl State {
         changes: &mut Changes,
         at_ms: u64,
         add: &AddDevice,
+        added_by: Option<DeviceId>,
     ) -> Result<(), Refusal> {
         // Users of other clusters have no password here.
         match self.active_user(add.user) {
@@ -46,13 +52,16 @@ impl State {
             // The password has changed since it was verified.
             Ok(user) if user.passwords != add.passwords => Err(Refusal::BadCredentials),
             Ok(_) => {
-                let user = add.user;
-                let id = add.device;
-                let token_hash = add.token_hash;
-                let key = &add.device_key;
-                let session = add.session;
-                let after = add.after;
-                let request = DeviceRequest { user, id, token_hash, key, session, after };
+                let request = DeviceRequest {
+                    user: add.user,
+                    id: add.device,
+                    token_hash: add.token_hash,
+                    key: &add.device_key,
+                    session: add.session,
+                    after: add.after,
+                    proof: &add.proof,
+                    added_by,
+                };
                 self.put_device(changes, at_ms, &request)
             }
         }
@@ -98,15 +107,22 @@ impl State {
             return Err(Refusal::DeviceTaken);
         }
         self.free_name(&register.name)?;
+        self.may_register(register.invite)?;
+        self.check_newcomer(&register.proof)?;
         let account = Account { invitation: self.admit(register)?, ..Account::default() };
         let id = self.next_user();
         let password_hash = register.password_hash.clone();
         self.put_user(changes, User { password_hash, account, ..User::new(id, name, at_ms) });
-        let token_hash = register.token_hash;
-        let key = &register.device_key;
-        let session = register.session;
-        let request =
-            DeviceRequest { user: id, id: register.device, token_hash, key, session, after: 0 };
+        let request = DeviceRequest {
+            user: id,
+            id: register.device,
+            token_hash: register.token_hash,
+            key: &register.device_key,
+            session: register.session,
+            after: 0,
+            proof: &register.proof,
+            added_by: None,
+        };
         let added = self.put_device(changes, at_ms, &request);
         self.join_default_rooms(changes, id);
         added
@@ -118,29 +134,21 @@ impl State {
         at_ms: u64,
         request: &DeviceRequest<'_>,
     ) -> Result<(), Refusal> {
-        let DeviceRequest { user, id, token_hash, key, session, after } = *request;
-        let fresh = || rows::Device {
-            id,
-            user,
-            token_hash,
-            key: key.clone(),
-            added_at_ms: at_ms,
-            epoch: 0,
-            session: LoginId::default(),
-            seen_at_ms: 0,
-            revoked: false,
-            replayed: LogIndex::ZERO,
-            irc: IrcDevice::default(),
-            token: None,
-            name: String::new(),
-            push: None,
-        };
+        let DeviceRequest { user, id, token_hash, key, session, after, .. } = *request;
+        let fresh =
+            || rows::Device { seen_at_ms: 0, ..rows::Device::without_login(id, user, at_ms) };
         let existing = self.devices.get(&id).map(|device| device.row.clone());
         let (mut row, after) = existing.map_or_else(|| (fresh(), 0), |row| (row, after));
         if row.user != user || row.hook().is_some() {
             return Err(Refusal::DeviceTaken);
         }
+        let is_duplicate = !row.revoked && row.session == session && row.token_hash == token_hash;
+        // This changes only the copy of the row. It comes first, so that an overtaken login does not
+        // use up its code.
         log_in(&mut row, at_ms, session, after)?;
+        if self.supports(Feature::SecondFactor) && !is_duplicate {
+            row.access = self.grant_access(changes, &row, request)?;
+        }
         row.token_hash = token_hash;
         row.revoked = false;
         row.key.clone_from(key);
@@ -150,6 +158,28 @@ impl State {
         }
         self.insert_device(changes, row);
         Ok(())
+    }
+
+    /// Passes the gate, and returns the access of the device whose row is still `row`.
+    fn grant_access(
+        &mut self,
+        changes: &mut Changes,
+        row: &rows::Device,
+        request: &DeviceRequest<'_>,
+    ) -> Result<DeviceAccess, Refusal> {
+        let DeviceRequest { user, key, session, proof, added_by, .. } = *request;
+        let is_link = !row.revoked && *proof == LoginProof::DeviceLink;
+        let is_same_device = !row.revoked && row.token.is_none() && row.key == *key;
+        let known = (is_link || is_same_device).then_some(row);
+        let code = self.pass_gate(changes, &Arrival { user, known, proof, attempt: session.0 })?;
+        let at_ms = self.meta.last_at_ms;
+        let access = if is_same_device {
+            DeviceAccess { granted_at_ms: Some(at_ms), ..row.access.clone() }
+        } else {
+            changes.events.push(Event::SecurityChanged { user });
+            DeviceAccess::new(if is_link { row.access.added_by } else { added_by }, at_ms)
+        };
+        Ok(DeviceAccess { code: code.or(access.code), ..access })
     }
 
     /// Emits the result of a login. Emits nothing for a repeated login that a later one has

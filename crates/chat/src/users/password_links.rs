@@ -1,5 +1,6 @@
 //! Links with which users choose their passwords. A link is checked and used up in the step that
-//! sets the password, so only one of two uses at the same time succeeds.
+//! sets the password, so only one of two uses at the same time succeeds. A missing or wrong code of
+//! the second factor leaves the link unused.
 
 use crate::changes::Changes;
 use crate::command::ChoosePassword;
@@ -40,10 +41,11 @@ impl State {
         if !self.may_choose_password(user, &choice.code_hash, now_ms) {
             return Err(Refusal::InvitationInvalid);
         }
-        self.try_add_device(changes, now_ms, &choice.login)?;
+        let added_by = user.account.password_link.origin.and_then(|origin| origin.by);
+        self.try_add_device(changes, now_ms, &choice.login, added_by)?;
         if let Some(user) = self.users.get_mut(&id) {
             user.password_hash.clone_from(&choice.password_hash);
-            user.passwords += 1;
+            user.count_new_password();
             user.account.password_link = PasswordLink::default();
             // A new link that was proposed before this must not end the password.
             user.account.version = user.account.version.saturating_add(1);

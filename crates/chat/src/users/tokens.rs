@@ -2,6 +2,7 @@
 
 use crate::changes::Changes;
 use crate::command::{AddToken, Requester};
+use crate::event::Event;
 use crate::feature::Feature;
 use crate::ids::DeviceId;
 
@@ -10,6 +11,7 @@ use crate::refusal::Refusal;
 use crate::rows::{self, Token};
 use crate::state::State;
 use crate::users::account::emit_change_result;
+use crate::users::device_access::DeviceAccess;
 
 /// Maximum length of a token's label, which must fit into a table column.
 pub const LABEL_BYTES: usize = 64;
@@ -51,6 +53,14 @@ impl State {
             }
         }
         let user = self.active_user(add.user)?;
+        if add.by != Requester::Operator {
+            if self.must_enrol(user) {
+                return Err(Refusal::EnrolmentNeeded);
+            }
+            if user.account.factor.is_some() && add.code.is_none() {
+                return Err(Refusal::CodeNeeded);
+            }
+        }
         check_label(&add.label)?;
         if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
             return Err(Refusal::TooManyTokens);
@@ -65,29 +75,49 @@ impl State {
     }
 
     pub(crate) fn add_token(&mut self, changes: &mut Changes, add: &AddToken) {
-        let outcome = self.token_outcome(add);
-        match add.by {
+        let session = match add.by {
             Requester::User { by, .. } if self.is_superseded(by) => return,
-            Requester::User { by, .. } => {
-                emit_change_result(changes, by, add.change, outcome.unwrap_or(Ok(())))
-            }
-            Requester::Operator => {}
+            Requester::User { by, .. } => Some(by),
+            Requester::Operator => None,
+        };
+        let added_by = session.map(|by| by.device).or(add.operator_device);
+        let result = self.token_outcome(add);
+        let result = result.unwrap_or_else(|| self.try_add_token(changes, add, added_by));
+        if let Some(by) = session {
+            emit_change_result(changes, by, add.change, result);
         }
-        if outcome.is_none() {
-            let label = add.label.clone();
-            let no_replay = add.no_replay;
-            let hook = add.hook;
-            let calls = self.supported_part(&add.calls);
-            let token = Token { label, no_replay, hook, calls, ..Token::default() };
-            let row = rows::Device {
-                token_hash: add.token_hash,
-                seen_at_ms: 0,
-                revoked: false,
-                token: Some(Box::new(token)),
-                ..rows::Device::without_login(add.device, add.user, self.meta.last_at_ms)
-            };
-            self.insert_device(changes, row);
+    }
+
+    fn try_add_token(
+        &mut self,
+        changes: &mut Changes,
+        add: &AddToken,
+        added_by: Option<DeviceId>,
+    ) -> Result<(), Refusal> {
+        if let Some(code) = &add.code
+            && self.factor_of(add.user).is_some()
+        {
+            self.spend_code(changes, add.user, code, add.change.0)?;
         }
+        let at_ms = self.meta.last_at_ms;
+        let label = add.label.clone();
+        let no_replay = add.no_replay;
+        let hook = add.hook;
+        let calls = self.supported_part(&add.calls);
+        let token = Token { label, no_replay, hook, calls, ..Token::default() };
+        let mut row = rows::Device {
+            token_hash: add.token_hash,
+            seen_at_ms: 0,
+            revoked: false,
+            token: Some(Box::new(token)),
+            ..rows::Device::without_login(add.device, add.user, at_ms)
+        };
+        if self.supports(Feature::SecondFactor) {
+            row.access = DeviceAccess::new(added_by, at_ms);
+            changes.events.push(Event::SecurityChanged { user: add.user });
+        }
+        self.insert_device(changes, row);
+        Ok(())
     }
 
     /// The settings without the fields that older servers do not see.

@@ -173,6 +173,7 @@ impl Session {
                 Some(invite) if account.register => invite.clone(),
                 _ => String::new(),
             },
+            ..Credentials::default()
         };
         // A device that has stayed logged in after a reset must still use the link.
         let token = if account.uses_link() { None } else { self.identity.token.as_ref() };

@@ -194,7 +194,7 @@ pub struct NewToken {
     pub no_replay: bool,
 }
 
-convert!(struct NewToken = wire::message::NewToken { device, token_hash, label, no_replay });
+convert!(struct NewToken = wire::message::NewToken { device, token_hash, label, no_replay } and { code: Default::default() });
 
 /// How a user's IRC clients connect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -16,6 +16,7 @@ use crate::token::DeviceToken;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::messages::send_numbers::password_devices;
 use rustchat_chat::name::UserName;
@@ -204,12 +205,21 @@ impl Translator {
         self.begin_attempt(device, Attempt { method, name, secret: secret.to_owned(), token });
     }
 
-    /// The user's password device with the oldest last login, and a free one if there is any.
+    /// The user's password device with the oldest last login, and a free one if there is any. A
+    /// known one comes first, so that a reconnection is not announced as a new device.
     fn password_device(&self, state: &State, name: &str) -> DeviceId {
         let user = UserName::fold(name).ok().and_then(|name| state.user_named(&name));
         let devices = user.into_iter().flat_map(password_devices);
         let seen_at_ms = |id| state.device(id).map(|device| device.row.seen_at_ms);
-        let oldest = devices.min_by_key(|id| (state.may_be_connected(*id), seen_at_ms(*id)));
+        let is_new = |id| {
+            state.supports(Feature::SecondFactor)
+                && state.device(id).is_none_or(|device| device.row.revoked)
+        };
+        let must_enrol = user.is_some_and(|user| state.must_enrol(user));
+        let oldest = devices.min_by_key(|&id| {
+            let would_be_rejected = must_enrol && is_new(id);
+            (would_be_rejected, state.may_be_connected(id), is_new(id), seen_at_ms(id))
+        });
         oldest.or(self.login.as_ref().map(|login| login.new_device)).unwrap_or_default()
     }
 
@@ -244,6 +254,7 @@ impl Translator {
                 | ClientFeatures::ACCOUNTS
                 | ClientFeatures::PUSH
                 | ClientFeatures::MUST_PAGE
+                | ClientFeatures::SECURITY_FEED
                 | ClientFeatures::WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),

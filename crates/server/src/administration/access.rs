@@ -10,12 +10,15 @@ use crate::handle::ServerHandle;
 use crate::listener::Connection;
 use crate::login_limits::LoginPermit;
 use crate::login_limits::passwords::{Claim, PasswordError};
+use crate::session::signature;
+use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
 use rustchat_net::connection::{ConnError, into_stream};
 use rustchat_net::tls::Hint;
-use rustchat_wire::client::{decode_request, encode_reply};
-use rustchat_wire::message::{Challenge, Credentials, Reply, Request};
+use rustchat_wire::client::{decode_request, encode_reply, with_older_refusals};
+use rustchat_wire::message::{Challenge, ClientFeatures, Credentials, FactorInput, Reply, Request};
 use rustchat_wire::proof;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -30,6 +33,7 @@ pub(crate) async fn serve_remote(
     admin: Arc<AdminServices>,
     Connection { mut reader, mut writer }: Connection,
     challenge: Challenge,
+    features: ClientFeatures,
     peer: SocketAddr,
     mut permit: LoginPermit,
 ) -> Result<(), ConnError> {
@@ -40,7 +44,7 @@ pub(crate) async fn serve_remote(
         let request = decode_request(frame)?;
         let login = match &request {
             Request::Login(credentials) => {
-                operator(&admin, peer.ip(), credentials).await.map(AdminLogin::Operator)
+                operator(&admin, peer.ip(), &challenge, credentials).await.map(AdminLogin::Operator)
             }
             Request::Token { name, signature, .. } => {
                 member(&admin.server, peer.ip(), &challenge, name, signature)
@@ -53,7 +57,10 @@ pub(crate) async fn serve_remote(
         let login = match login {
             Ok(login) => login,
             Err(error) => {
-                writer.push(&encode_reply(&reject(&admin, peer.ip(), &request, error)));
+                let reply = reject(&admin, peer.ip(), &request, error);
+                // Released admin commands know all earlier refusals, but announce no features.
+                let reply = with_older_refusals(reply, features | ClientFeatures::ACCOUNTS);
+                writer.push(&encode_reply(&reply));
                 drop(permit.run(writer.finish()).await);
                 return Ok(());
             }
@@ -97,10 +104,11 @@ fn reject(admin: &AdminServices, from: IpAddr, login: &Request, error: LoginErro
     }
 }
 
-/// Checks the password, with the same limits as in the chat, and only then the role.
+/// Checks the password, with the same limits as in the chat, and only then the role and the device.
 async fn operator(
     admin: &AdminServices,
     from: IpAddr,
+    challenge: &Challenge,
     credentials: &Credentials,
 ) -> Result<OperatorAccount, LoginError> {
     let name = UserName::fold(&credentials.name).map_err(|_| Refusal::NameInvalid)?;
@@ -114,16 +122,27 @@ async fn operator(
         hash: user.as_ref().map(|user| user.password_hash.clone()),
     };
     let is_correct = admin.passwords.verify(claim).await.map_err(LoginError::Deferred)?.is_some();
-    match user {
-        None => Err(Refusal::BadCredentials.into()),
-        Some(_) if !is_correct => Err(Refusal::BadCredentials.into()),
-        Some(user) if !user.is_active() => Err(Refusal::Disabled.into()),
-        Some(user) if !user.account.operator => Err(Refusal::NotOperator.into()),
-        Some(user) => {
-            admin.audit.record(Entry::login(name.as_str(), from, "operator"));
-            Ok(OperatorAccount { user: user.id, name: name.to_string(), passwords: user.passwords })
-        }
-    }
+    let (Some(user), true) = (user, is_correct) else { return Err(Refusal::BadCredentials.into()) };
+    let device = admin.server.state.read(|r| {
+        let device = signer(&r.state, user.id, challenge, &credentials.factor);
+        r.state.check_operator(user.id, device).map(|()| device)
+    })?;
+    admin.audit.record(Entry::login(name.as_str(), from, "operator").with_device(device));
+    Ok(OperatorAccount { user: user.id, name: name.to_string(), passwords: user.passwords, device })
+}
+
+/// The user's valid device that has signed this login, if any.
+fn signer(
+    state: &State,
+    user: UserId,
+    challenge: &Challenge,
+    input: &FactorInput,
+) -> Option<DeviceId> {
+    let row = &state.device(input.device?)?.row;
+    let text = proof::operator_login(state.meta().cluster, row.id, challenge);
+    // Any signature passes for a device without a key.
+    let is_signed = !row.key.is_empty() && signature::verify(&row.key, &text, &input.signature);
+    (is_signed && row.user == user && !row.revoked).then_some(row.id)
 }
 
 /// Checks that the caller is the member with this node ID. Without TLS only its address can be

@@ -18,7 +18,7 @@ pub use services::AdminServices;
 pub use state::{AdminState, NotReady, ServerPhase};
 
 use async_trait::async_trait;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_net::tls::Stream;
 use std::net::SocketAddr;
 
@@ -50,4 +50,6 @@ pub struct OperatorAccount {
     pub name: String,
     /// How often the password had been changed when it was checked.
     pub passwords: u64,
+    /// The device that signed the login, if any.
+    pub device: Option<DeviceId>,
 }

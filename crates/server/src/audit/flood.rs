@@ -1,12 +1,10 @@
-//! Limits how many logins or refusals are listed one by one. The others are counted.
+//! Limits how many records of a kind are listed one by one. The others are counted.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(60);
-/// Maximum records per user or address in a window, so that one source cannot use up the budget.
-const PER_SOURCE: u32 = 10;
 /// Records that each window adds to the budget. A sustained flood thus writes about 10 MB a day.
 const REFILL: u32 = 30;
 /// Maximum number of sources tracked in a window.
@@ -17,6 +15,7 @@ const NAMED: usize = 5;
 #[derive(Debug)]
 pub(super) struct FloodLimit {
     burst: u32,
+    per_source: u32,
     budget: u32,
     sources: BTreeMap<String, SourceCounts>,
     left_out: u64,
@@ -29,8 +28,8 @@ struct SourceCounts {
 }
 
 impl FloodLimit {
-    pub(super) const fn new(burst: u32) -> Self {
-        Self { burst, budget: burst, sources: BTreeMap::new(), left_out: 0 }
+    pub(super) const fn new(burst: u32, per_source: u32) -> Self {
+        Self { burst, per_source, budget: burst, sources: BTreeMap::new(), left_out: 0 }
     }
 
     /// Whether a record of this source is listed.
@@ -39,7 +38,7 @@ impl FloodLimit {
             self.sources.insert(source.to_owned(), SourceCounts::default());
         }
         if let Some(counts) = self.sources.get_mut(source) {
-            if self.budget > 0 && counts.listed < PER_SOURCE {
+            if self.budget > 0 && counts.listed < self.per_source {
                 self.budget -= 1;
                 counts.listed += 1;
                 return true;
@@ -71,7 +70,7 @@ mod tests {
 
     #[test]
     fn one_source_hides_no_other_and_many_are_bounded() {
-        let mut limit = FloodLimit::new(200);
+        let mut limit = FloodLimit::new(200, 10);
         for _ in 0..100 {
             assert_eq!((0..1000).filter(|_| limit.admit("loud")).count(), 10);
             assert!(limit.admit("quiet"));

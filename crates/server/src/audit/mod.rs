@@ -1,4 +1,4 @@
-//! The audit trail of one server: admin commands, logins and refusals. It is separate from the
+//! The audit trail of one server: admin commands, users' changes, logins and refusals. It is separate from the
 //! node's events, which anybody may read. Recording never waits for the disk.
 
 mod files;
@@ -8,6 +8,7 @@ use super::handle::ServerHandle;
 use files::AuditFiles;
 use flood::{FloodLimit, WINDOW};
 use parking_lot::Mutex;
+use rustchat_chat::ids::DeviceId;
 use rustchat_chat::text::printable;
 use rustchat_os::clock::now_ms;
 use rustchat_os::threads::spawn_blocking;
@@ -34,6 +35,11 @@ const TEXT_CHARS: usize = 400;
 /// Logins and refusals that are listed at once, as when all clients of another server arrive.
 const LOGIN_BURST: u32 = 2000;
 const REFUSAL_BURST: u32 = 200;
+const CHANGE_BURST: u32 = 5000;
+/// Maximum records per user or address in a window, so that one source cannot use up the budget.
+const PER_SOURCE: u32 = 10;
+/// The same for users' changes: enough to invite a department to a room.
+const CHANGES_PER_USER: u32 = 500;
 /// Pause after each write, so that a burst of logins needs few syncs.
 const WRITE_PAUSE: Duration = Duration::from_millis(250);
 
@@ -48,6 +54,10 @@ pub struct Entry {
     from: IpAddr,
     via: &'static str,
     what: String,
+    /// The acting device, if known.
+    device: Option<DeviceId>,
+    /// Any user can cause such an entry, so its rate is limited.
+    is_user_change: bool,
 }
 
 impl Entry {
@@ -55,7 +65,16 @@ impl Entry {
         let user = user.into();
         let from = from.to_canonical();
         let what = "logged in".to_owned();
-        Self { kind: AuditKind::Login, granted: true, user, from, via, what }
+        Self {
+            kind: AuditKind::Login,
+            granted: true,
+            user,
+            from,
+            via,
+            what,
+            device: None,
+            is_user_change: false,
+        }
     }
 
     pub fn refused(
@@ -72,19 +91,35 @@ impl Entry {
         Self { kind: AuditKind::Admin, granted: done, ..Self::login(user, from, via) }
     }
 
+    /// A change that a user makes to their account, or to a role in a room. Released clients know
+    /// no other kinds of records, so it has the kind of admin commands.
+    pub(crate) fn change(user: &str, from: IpAddr, via: &'static str) -> Self {
+        Self { is_user_change: true, ..Self::command(user, from, via, true) }
+    }
+
+    pub(crate) fn failed(self) -> Self {
+        Self { granted: false, ..self }
+    }
+
+    pub fn with_device(self, device: Option<DeviceId>) -> Self {
+        Self { device, ..self }
+    }
+
     /// Replaces the description of what happened.
     pub fn with_text(self, what: impl Into<String>) -> Self {
         Self { what: what.into(), ..self }
     }
 
     fn into_record(self) -> Record {
-        let Self { kind, granted, user, from, via, what } = self;
+        let Self { kind, granted, user, from, via, what, device, is_user_change: _ } = self;
         let user = Some(user).filter(|user| !user.is_empty());
         let text = format!("{} from {from} ({via}) {what}", user.as_deref().unwrap_or("somebody"));
-        let text = printable(&text).chars().take(TEXT_CHARS).collect();
+        let mut text: String = printable(&text).chars().take(TEXT_CHARS).collect();
+        text.extend(device.map(|device| format!(" [device {}]", device.short())));
+        let device = device.map(|device| device.to_string());
         let from = Some(from);
         let via = Some(via.to_owned());
-        Record { id: 0, at_ms: 0, kind, granted, user, from, via, count: 1, text }
+        Record { id: 0, at_ms: 0, kind, granted, user, from, via, device, count: 1, text }
     }
 }
 
@@ -103,6 +138,7 @@ struct Trail {
     written: u64,
     logins: FloodLimit,
     refusals: FloodLimit,
+    changes: FloodLimit,
 }
 
 impl Trail {
@@ -130,11 +166,12 @@ impl Trail {
         let ended = [
             (AuditKind::Login, "logins", self.logins.end_window()),
             (AuditKind::Refused, "refusals", self.refusals.end_window()),
+            (AuditKind::Admin, "changes by users", self.changes.end_window()),
         ];
         for (kind, what, summary) in ended {
             let Some((count, sources)) = summary else { continue };
             let text = format!("{count} more {what} in the last minute: {sources}");
-            let granted = kind == AuditKind::Login;
+            let granted = kind != AuditKind::Refused;
             self.push(Record {
                 id: 0,
                 at_ms: 0,
@@ -143,6 +180,7 @@ impl Trail {
                 user: None,
                 from: None,
                 via: None,
+                device: None,
                 count,
                 text,
             });
@@ -159,8 +197,9 @@ impl Audit {
             complete_after: start,
             last_id: start,
             written: start,
-            logins: FloodLimit::new(LOGIN_BURST),
-            refusals: FloodLimit::new(REFUSAL_BURST),
+            logins: FloodLimit::new(LOGIN_BURST, PER_SOURCE),
+            refusals: FloodLimit::new(REFUSAL_BURST, PER_SOURCE),
+            changes: FloodLimit::new(CHANGE_BURST, CHANGES_PER_USER),
         };
         let files = Arc::new(AuditFiles { dir, days });
         Self { trail: Mutex::new(trail), files, wake: Notify::new() }
@@ -169,7 +208,7 @@ impl Audit {
     pub fn record(&self, entry: Entry) {
         let mut trail = self.trail.lock();
         let is_listed = match entry.kind {
-            AuditKind::Admin => true,
+            AuditKind::Admin => !entry.is_user_change || trail.changes.admit(&entry.user),
             AuditKind::Login => trail.logins.admit(&entry.user),
             AuditKind::Refused => trail.refusals.admit(&entry.from.to_string()),
         };

@@ -78,6 +78,7 @@ impl World {
                 device_key: Default::default(),
                 session: LoginId([n; 16]),
                 invite: None,
+                proof: Default::default(),
             }));
             actions.push(RoomAction::SetRole { user: user(n.into()), role: RoomRole::Member });
         }

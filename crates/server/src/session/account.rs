@@ -1,6 +1,8 @@
 //! A user's devices, password and attributes. A change is submitted to the log until this server
 //! has applied it, and answered then.
 
+use super::audit_note::AuditNote;
+use super::factor::read_code;
 use super::phase::{Account, PendingChange};
 use super::{Failure, Output, PasswordChange, Query, Session};
 use rustchat_chat::command::{
@@ -32,9 +34,13 @@ fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
     devices
 }
 
-/// The name of a device, or else the label of its token.
-fn name_of(device: &Device) -> &str {
-    if device.row.name.is_empty() { device.row.label() } else { &device.row.name }
+/// The answer to a request whose password could not be checked.
+pub(super) const fn refusal_of(failure: Failure) -> Refusal {
+    match failure {
+        Failure::NoQuorum => Refusal::NoMajority,
+        Failure::Busy(_) => Refusal::Overloaded,
+        Failure::NoHolder | Failure::Failed => Refusal::StoreUnavailable,
+    }
 }
 
 impl Session {
@@ -49,13 +55,14 @@ impl Session {
                 seen_at_ms: device.row.seen_at_ms,
                 revoked: device.row.revoked,
                 own: device.row.id == own.device,
+                added_by: device.row.access.added_by,
             };
             listed_devices(&r.state, own.user).into_iter().map(info).collect()
         });
         self.send(Reply::Devices { request, devices });
     }
 
-    fn attribute_command(&mut self, own: Account, attribute: Attribute) -> SetAttribute {
+    pub(super) fn attribute_command(&mut self, own: Account, attribute: Attribute) -> SetAttribute {
         SetAttribute { by: own.requester(), change: ChangeId(self.unique()), attribute }
     }
 
@@ -81,7 +88,9 @@ impl Session {
     pub(super) fn on_suggested_name(&mut self, own: Account, name: String) {
         let is_unnamed = self.context.state.read(|r| {
             r.state.supports(Feature::Attributes)
-                && r.state.device(own.device).is_some_and(|device| name_of(device).is_empty())
+                && r.state
+                    .device(own.device)
+                    .is_some_and(|device| device.row.name_or_label().is_empty())
         });
         let attribute = Attribute::DeviceName { device: own.device, name };
         let is_valid = attribute.check().is_ok();
@@ -97,18 +106,30 @@ impl Session {
         }
         let devices = self.context.state.read(|r| {
             let listed = listed_devices(&r.state, own.user).into_iter();
-            let named = listed.filter(|device| !name_of(device).is_empty());
-            named.map(|device| (device.row.id, name_of(device).to_owned())).collect()
+            let named = listed.filter(|device| !device.row.name_or_label().is_empty());
+            named.map(|device| (device.row.id, device.row.name_or_label().to_owned())).collect()
         });
         self.send(Reply::DeviceNames { request, devices });
     }
 
-    pub(super) fn on_revoke(&mut self, own: Account, request: u32, device: DeviceId, now: Instant) {
+    pub(super) fn on_revoke(
+        &mut self,
+        own: Account,
+        request: u32,
+        device: DeviceId,
+        with_descendants: bool,
+        now: Instant,
+    ) {
+        if with_descendants && let Err(refusal) = self.context.state.require(Feature::SecondFactor)
+        {
+            return self.refuse(request, refusal, "");
+        }
         if !self.admit(request) {
             return;
         }
         let change = ChangeId(self.unique());
-        let command = RemoveDevice { user: own.user, device, by: own.session(), change };
+        let command =
+            RemoveDevice { user: own.user, device, by: own.session(), change, with_descendants };
         self.propose_change(request, change, Command::RemoveDevice(command), now);
     }
 
@@ -120,7 +141,14 @@ impl Session {
         token: NewToken,
         now: Instant,
     ) -> Option<&mut PendingChange> {
-        let NewToken { device, token_hash, label, no_replay } = token;
+        let NewToken { device, token_hash, label, no_replay, code } = token;
+        let code = match read_code(&code) {
+            Ok(code) => code,
+            Err(why) => {
+                self.refuse(request, Refusal::WrongCode, why.to_string());
+                return None;
+            }
+        };
         let user = own.user;
         let change = ChangeId(self.unique());
         let by = own.requester();
@@ -134,6 +162,8 @@ impl Session {
             no_replay,
             calls: Default::default(),
             hook: None,
+            code,
+            operator_device: None,
         };
         // Older servers must not get the command at all.
         if let Some(Err(refusal)) = self.context.state.read(|r| r.state.token_outcome(&add)) {
@@ -152,6 +182,9 @@ impl Session {
     pub(super) fn on_change_password(&mut self, user: UserId, change: ChangePassword) {
         if let Err(why) = check_length(&change.old).and(check_length(&change.new)) {
             return self.refuse(change.request, Refusal::BadCredentials, why.to_string());
+        }
+        if let Err(why) = self.context.state.read(|r| r.state.check_new_password(&change.new)) {
+            return self.refuse(change.request, Refusal::PasswordTooShort, why.to_string());
         }
         if !self.admit(change.request) {
             return;
@@ -173,11 +206,7 @@ impl Session {
                 return self.settle(request, Ok(Reply::Done { request }));
             }
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
-            Err(Failure::NoQuorum) => return self.settle(request, Err(Refusal::NoMajority)),
-            Err(Failure::Busy(_)) => return self.settle(request, Err(Refusal::Overloaded)),
-            Err(Failure::NoHolder | Failure::Failed) => {
-                return self.settle(request, Err(Refusal::StoreUnavailable));
-            }
+            Err(failure) => return self.settle(request, Err(refusal_of(failure))),
         };
         let change = ChangeId(self.unique());
         let by = own.session();
@@ -193,6 +222,7 @@ impl Session {
         command: Command,
         now: Instant,
     ) {
+        self.record_requested_change(id, &command);
         self.out.push(Output::Submit(command.clone()));
         let change = PendingChange {
             request,
@@ -207,6 +237,12 @@ impl Session {
     pub(super) fn on_changed(&mut self, id: ChangeId, result: Result<(), Refusal>) {
         if let Some(change) = self.changes.remove(&id) {
             let request = change.request;
+            self.audit_notes.push(AuditNote::ChangeSettled { id, result });
+            if let (Ok(()), Command::RemoveDevice(remove)) = (result, &change.command)
+                && remove.device != remove.by.device
+            {
+                self.warn_of_descendants(remove);
+            }
             if let (Ok(()), Command::SetAttribute(set)) = (result, &change.command)
                 && let Attribute::TeamMembers { team, .. } = &set.attribute
             {
@@ -217,7 +253,7 @@ impl Session {
         }
     }
 
-    fn settle(&mut self, request: u32, result: Result<Reply, Refusal>) {
+    pub(super) fn settle(&mut self, request: u32, result: Result<Reply, Refusal>) {
         self.requests = self.requests.saturating_sub(1);
         match result {
             Ok(answer) => self.send(answer),
@@ -233,7 +269,14 @@ impl Session {
     /// Finds finished changes in the state after events were dropped.
     pub(super) fn check_changes(&mut self) {
         let shows = |state: &State, command: &Command| match command {
-            Command::RemoveDevice(r) => state.device(r.device).is_some_and(|d| d.row.revoked),
+            Command::RemoveDevice(r) => {
+                state.device(r.device).is_some_and(|d| d.row.revoked)
+                    && (!r.with_descendants
+                        || state.descendants_for(r.by.device, r.device).is_empty())
+            }
+            Command::Account(AccountCommand::ChangeFactor(change)) => {
+                state.has_effect_of_factor_change(change)
+            }
             Command::SetPassword(s) => {
                 state.user(s.user).is_some_and(|user| user.password_hash == s.password_hash)
             }

@@ -1,14 +1,36 @@
-//! A session's login attempts, for the audit trail. Its driver adds the client's address.
+//! Collects a session's logins and account changes for the audit trail.
 
 use super::Session;
+use super::audit_note::AuditNote;
+use super::change_audit::describe;
 use super::login_attempt::{LoginAttempt, LoginResult};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::ChangeId;
 use rustchat_chat::name::UserName;
+use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::Request;
 
 impl Session {
-    /// Takes the attempts to log in that have ended since the last call.
-    pub(crate) fn take_logins(&mut self) -> Vec<LoginAttempt> {
-        std::mem::take(&mut self.logins)
+    /// Takes the notes since the last call.
+    pub(crate) fn take_audit_notes(&mut self) -> Vec<AuditNote> {
+        std::mem::take(&mut self.audit_notes)
+    }
+
+    pub(super) fn record_requested_change(&mut self, id: ChangeId, command: &Command) {
+        let Some(own) = self.phase.account() else { return };
+        let note = self.context.state.read(|r| {
+            let what = describe(&r.state, own.user, command)?;
+            let user = r.state.name_of(own.user);
+            Some(AuditNote::ChangeRequested { id, user, device: own.device, what })
+        });
+        self.audit_notes.extend(note);
+    }
+
+    /// Records a change that this server rejects without submitting it.
+    pub(super) fn record_refused_change(&mut self, command: &Command, refusal: Refusal) {
+        let id = ChangeId(self.unique());
+        self.record_requested_change(id, command);
+        self.audit_notes.push(AuditNote::ChangeSettled { id, result: Err(refusal) });
     }
 
     pub(super) fn record_claimed_name(&mut self, message: &Request) {
@@ -22,7 +44,19 @@ impl Session {
 
     pub(super) fn record_login(&mut self, user: String, result: LoginResult) {
         self.claimed_name = None;
-        self.logins.push(LoginAttempt { user, result });
+        let device = self.phase.account().map(|own| own.device);
+        let user_id = self.phase.account().map(|own| own.user);
+        let has_enrolled = self.context.state.read(|r| {
+            let enrolled_at_ms = r.state.factor_of(user_id?)?.enrolled_at_ms;
+            Some(r.state.device(device?)?.row.seen_at_ms == enrolled_at_ms)
+        });
+        let has_enrolled = has_enrolled == Some(true) && !matches!(result, LoginResult::ReadOnly);
+        self.audit_notes.push(AuditNote::Login(LoginAttempt {
+            user,
+            device,
+            has_enrolled,
+            result,
+        }));
     }
 
     pub(super) fn record_failed_login(&mut self, result: LoginResult) {

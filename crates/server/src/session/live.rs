@@ -126,6 +126,7 @@ impl Session {
             cursor,
         }));
         self.warn_of_lost_push(account.user);
+        self.send_security();
         self.begin_presence(now);
     }
 
@@ -163,7 +164,9 @@ impl Session {
                 self.request(request, Query::IrcAccess { request, user: account.user })
             }
             Request::Devices { request } => self.on_devices(account, request),
-            Request::Revoke { request, device } => self.on_revoke(account, request, device, now),
+            Request::Revoke { request, device, with_descendants } => {
+                self.on_revoke(account, request, device, with_descendants, now);
+            }
             Request::Certify { request } => self.on_certify(account, request),
             Request::ChangePassword(change) => self.on_change_password(account.user, change),
             Request::ChangeRoom { request, room, action } => {
@@ -193,8 +196,14 @@ impl Session {
             Request::DeviceNames { request } => self.on_device_names(account, request),
             Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
             Request::WebUrls { request } => self.request(request, Query::WebUrls { request }),
-            Request::NewDeviceLink { request, url } => {
-                self.on_new_device_link(account, request, &url, now);
+            Request::NewDeviceLink { request, url, code } => {
+                self.on_new_device_link(account, request, &url, code, now);
+            }
+            Request::Security { request } => self.on_security(account, request),
+            Request::NewFactor { request } => self.on_new_factor(account, request),
+            Request::ChangeFactor(change) => self.on_change_factor(account, change, now),
+            Request::Descendants { request, device } => {
+                self.on_descendants(account, request, device)
             }
             Request::PushInfo { request } => self.on_push_info(account.user, request),
             Request::Upload(part) => self.on_upload(account, part),

@@ -1,5 +1,6 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
+use super::factor::read_code;
 use super::login_attempt::LoginResult;
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
 use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
@@ -14,6 +15,7 @@ use rustchat_chat::ids::{
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::users::factor::LoginProof;
 use rustchat_chat::users::password::check_length;
 use rustchat_wire as wire;
 use rustchat_wire::invitation;
@@ -37,6 +39,7 @@ pub(super) struct NewDevice {
     pub verified: Verified,
     /// The epoch that the device must still have when this is applied.
     pub after: u64,
+    pub proof: LoginProof,
     pub result: LoginResult,
 }
 
@@ -103,7 +106,7 @@ impl Session {
                 self.close_with(&self.waiting_for());
             }
             Purpose::Link => self.hand_off(PeerKind::Cluster),
-            Purpose::Admin => self.hand_off(PeerKind::Operator),
+            Purpose::Admin => self.hand_off(PeerKind::Operator(hello.features)),
             Purpose::Visit => {
                 self.phase = Phase::Locating { device: None };
                 self.ask(Query::Destination { placed: hello.placed });
@@ -187,6 +190,7 @@ impl Session {
             features.set(ServerFeatures::PUSH, r.state.supports(Feature::Push));
             features.set(ServerFeatures::THREADS, r.state.supports(Feature::Threads));
             features.set(ServerFeatures::PAGING, r.state.supports(Feature::Paging));
+            features.set(ServerFeatures::SECOND_FACTOR, r.state.supports(Feature::SecondFactor));
             features | succession::features(meta.cluster, &meta.former)
         })
     }
@@ -207,8 +211,9 @@ impl Session {
 
     /// Refuses a login attempt. The client may try again.
     pub(super) fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
+        let text = self.explain(refusal, text.into());
         self.record_failed_login(LoginResult::Refused(refusal));
-        self.send(Reply::SessionRefused { refusal, text: text.into() });
+        self.send(Reply::SessionRefused { refusal, text });
     }
 
     /// The name in a mail address, or in `NAME@CLUSTER` if that is this cluster.
@@ -225,6 +230,10 @@ impl Session {
     fn named(&mut self, credentials: &Credentials) -> Option<UserName> {
         if let Err(why) = check_length(&credentials.password) {
             self.refuse_login(Refusal::BadCredentials, why.to_string());
+            return None;
+        }
+        if let Err(why) = read_code(&credentials.factor.code) {
+            self.refuse_login(Refusal::WrongCode, why.to_string());
             return None;
         }
         match UserName::fold(&credentials.name) {
@@ -260,6 +269,11 @@ impl Session {
     }
 
     pub(super) fn hash(&mut self, device: DeviceId, name: UserName, credentials: Credentials) {
+        if let Err(why) =
+            self.context.state.read(|r| r.state.check_new_password(&credentials.password))
+        {
+            return self.refuse_login(Refusal::PasswordTooShort, why.to_string());
+        }
         self.queue_password(Query::Hash(credentials.password.clone()));
         self.phase = Phase::Login { device, attempt: Attempt::Hashing { name, credentials } };
     }
@@ -319,9 +333,11 @@ impl Session {
         credentials: Credentials,
         wrong: Refusal,
     ) {
+        let proof = self.login_proof(&credentials.factor);
         let Credentials { password, key, .. } = credentials;
         self.queue_password(Query::Verify { name: name.clone(), password });
-        self.phase = Phase::Login { device, attempt: Attempt::Verifying { name, key, wrong } };
+        self.phase =
+            Phase::Login { device, attempt: Attempt::Verifying { name, key, proof, wrong } };
     }
 
     /// Takes the attempt in progress. The client may then try again.
@@ -360,6 +376,7 @@ impl Session {
                     device_key: key_bytes(credentials.key),
                     session,
                     invite: invite_hash(&credentials.invite),
+                    proof: self.login_proof(&credentials.factor),
                 });
                 let token = Bytes::copy_from_slice(&token);
                 let login = ProposedLogin {
@@ -391,7 +408,7 @@ impl Session {
                 self.refuse_login(wrong, "");
             }
             (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
-            (Attempt::Verifying { name, key, .. }, Ok(Some(verified))) => {
+            (Attempt::Verifying { name, key, proof, .. }, Ok(Some(verified))) => {
                 let after = self.epoch(device);
                 self.add_device(
                     NewDevice {
@@ -400,6 +417,7 @@ impl Session {
                         key,
                         verified,
                         after,
+                        proof,
                         result: LoginResult::WithPassword,
                     },
                     now,
@@ -410,7 +428,7 @@ impl Session {
     }
 
     pub(super) fn add_device(&mut self, new: NewDevice, now: Instant) {
-        let NewDevice { device, name, key, verified, after, result } = new;
+        let NewDevice { device, name, key, verified, after, proof, result } = new;
         let Verified { user, passwords, token } = verified;
         let session = LoginId(self.unique());
         let command = Command::AddDevice(AddDevice {
@@ -421,6 +439,7 @@ impl Session {
             session,
             after,
             passwords,
+            proof,
         });
         let token = Bytes::copy_from_slice(&token);
         let again = now + RESUBMIT;
@@ -513,8 +532,8 @@ impl Session {
 
     fn finish_login(&mut self, account: Account, name: String, token: Bytes, result: LoginResult) {
         let Account { user, device, epoch } = account;
-        self.record_login(name.clone(), result);
         self.phase = Phase::Authenticated(account);
+        self.record_login(name.clone(), result);
         self.out.push(Output::FinishLogin { user, device, epoch });
         self.send(Reply::Authenticated { user, name, token });
     }
@@ -536,6 +555,10 @@ impl Session {
                 if link_hash(&credentials).is_some() =>
             {
                 self.on_invalid_link(device, name, credentials);
+            }
+            (Refusal::EnrolmentNeeded, ..) if self.knows(ClientFeatures::SECOND_FACTOR) => {
+                self.offer_factor(0, name.as_str());
+                self.refuse_login(refusal, "this cluster requires a second factor: set one up now");
             }
             _ => self.refuse_login(refusal, ""),
         }

@@ -1,6 +1,7 @@
 //! The result of a login, as an entry of the audit trail.
 
 use crate::audit::Entry;
+use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use std::net::IpAddr;
 
@@ -21,6 +22,10 @@ pub(super) enum LoginResult {
 pub(crate) struct LoginAttempt {
     /// Empty unless the account exists: people type passwords in place of names.
     pub(super) user: String,
+    /// Set if the login succeeded.
+    pub(super) device: Option<DeviceId>,
+    /// The login set up a second factor.
+    pub(super) has_enrolled: bool,
     pub(super) result: LoginResult,
 }
 
@@ -38,6 +43,8 @@ impl LoginAttempt {
                 return Entry::refused(self.user, from, via, "too many attempts");
             }
         };
-        Entry::login(self.user, from, via).with_text(what)
+        let enrolment = if self.has_enrolled { ", and set up a second factor" } else { "" };
+        let entry = Entry::login(self.user, from, via).with_device(self.device);
+        entry.with_text(format!("{what}{enrolment}"))
     }
 }

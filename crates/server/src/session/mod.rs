@@ -4,11 +4,14 @@
 mod account;
 mod annotate;
 mod audit;
+mod audit_note;
 mod backlog;
+mod change_audit;
 mod delivery;
 mod describe;
 mod details;
 mod early_requests;
+mod factor;
 mod feeds;
 mod files;
 mod futile;
@@ -32,9 +35,10 @@ mod redirect;
 mod room_list;
 mod rooms;
 mod search;
+mod security;
 mod send_window;
 pub(super) mod services;
-mod signature;
+pub(super) mod signature;
 mod skips;
 mod subscriptions;
 pub(super) mod task;
@@ -44,6 +48,7 @@ mod threads;
 mod unanswered;
 mod warnings;
 
+pub(crate) use audit_note::AuditNote;
 pub(crate) use output::Failure;
 pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
 
@@ -53,7 +58,6 @@ use super::push::PushConfig;
 use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
 use bytes::Bytes;
-use login_attempt::LoginAttempt;
 use pending_sends::unplaced;
 use phase::{PendingChange, Phase};
 use presence_feed::PresenceFeed;
@@ -122,7 +126,7 @@ pub(crate) struct Session {
     read_limit_at: Option<Instant>,
     /// The name in the login that is in progress.
     claimed_name: Option<UserName>,
-    logins: Vec<LoginAttempt>,
+    audit_notes: Vec<AuditNote>,
     /// Feature flags last sent to the client.
     sent_features: ServerFeatures,
     /// The cluster's ID and generation in the welcome.
@@ -162,7 +166,7 @@ impl Session {
             is_read_only: false,
             read_limit_at: None,
             claimed_name: None,
-            logins: Vec::new(),
+            audit_notes: Vec::new(),
             sent_features: ServerFeatures::empty(),
             welcome_identity: None,
             presence: PresenceFeed::new(now),
@@ -244,6 +248,8 @@ impl Session {
             self.send(Reply::Pong(token));
             if matches!(self.phase, Phase::Live(_)) {
                 self.send_features();
+                // A change of the policy has no event, because it concerns every session.
+                self.send_security();
             }
             return;
         }
@@ -287,6 +293,9 @@ impl Session {
             QueryResult::Futile(result) => self.on_futile(result, now),
             QueryResult::NewPassword { request, keep_devices, result } => {
                 self.on_new_password(request, keep_devices, result, now);
+            }
+            QueryResult::FactorPassword { request, command, result } => {
+                self.on_factor_password(request, *command, result, now);
             }
             QueryResult::NoHolder { request } => {
                 self.requests = self.requests.saturating_sub(1);
@@ -359,6 +368,7 @@ impl Session {
                 self.on_details_changed(conversation, now)
             }
             Event::PersonChanged { user } => self.on_person_changed(user),
+            Event::SecurityChanged { .. } => self.send_security(),
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             Event::UrgentIgnored { why, .. } => self.warn_of_ignored_urgent(why),
             Event::PagingWarning { ref warning, .. } => self.warn_about_paging(warning),
@@ -394,6 +404,7 @@ impl Session {
             delivery.catch_up();
         }
         self.scan_directory();
+        self.send_security();
         self.pump(now);
     }
 
@@ -559,7 +570,8 @@ impl Session {
     }
 
     fn refuse(&mut self, request: u32, refusal: Refusal, text: impl Into<String>) {
-        self.send(Reply::RequestRefused { request, refusal, text: text.into() });
+        let text = self.explain(refusal, text.into());
+        self.send(Reply::RequestRefused { request, refusal, text });
     }
 
     /// Refuses a message that breaks the protocol, and closes the connection.

@@ -7,12 +7,15 @@ use crate::login_limits::passwords::PasswordError;
 use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
-use rustchat_chat::command::{Advance, Command, SessionRef};
+use rustchat_chat::command::{Advance, ChangeFactor, Command, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{FullName, UserName};
+use rustchat_chat::secret::Secret;
 use rustchat_wire::files::{FileRange, UploadPart};
-use rustchat_wire::message::{Challenge, ChangePassword, Fetch, OutcomeRun, Reply, ServerAddress};
+use rustchat_wire::message::{
+    Challenge, ChangePassword, ClientFeatures, Fetch, OutcomeRun, Reply, ServerAddress,
+};
 use rustchat_wire::message::{CountReplies, FetchThread};
 use rustchat_wire::presence::Writer;
 
@@ -67,8 +70,8 @@ pub(crate) enum PeerKind {
     Cluster,
     /// A device of another cluster's user, to be relayed there.
     Guest,
-    /// Admin commands.
-    Operator,
+    /// Admin commands, from a client with these features.
+    Operator(ClientFeatures),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,6 +92,13 @@ pub(crate) enum Query {
     NewPassword {
         user: UserId,
         change: ChangePassword,
+    },
+    /// Check the password that comes with a change of the second factor.
+    FactorPassword {
+        request: u32,
+        name: UserName,
+        password: Secret<String>,
+        command: Box<ChangeFactor>,
     },
     /// Check a password against the current state, and create a token.
     Verify {
@@ -246,6 +256,12 @@ pub(crate) enum QueryResult {
         /// Whether the user's other devices stay logged in.
         keep_devices: bool,
         result: Result<PasswordChange, Failure>,
+    },
+    /// To `FactorPassword`.
+    FactorPassword {
+        request: u32,
+        command: Box<ChangeFactor>,
+        result: Result<Option<Verified>, Failure>,
     },
     /// To `Barrier`.
     Barrier(Result<(), Failure>),

@@ -12,14 +12,17 @@ use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
+use rustchat_chat::secret::Secret;
 use rustchat_chat::state::State;
+use rustchat_chat::users::factor::LoginProof;
 use rustchat_os::clock::now_ms;
+use rustchat_wire::message::NewToken;
 use rustchat_wire::web::{LinkSecret, Pairing, link_hash};
 use std::time::Duration;
 use tokio::time::Instant;
 
 impl Session {
-    fn secret(&mut self) -> [u8; 32] {
+    pub(super) fn secret(&mut self) -> [u8; 32] {
         let unique = self.unique();
         *blake3::keyed_hash(&self.seed, &unique).as_bytes()
     }
@@ -29,6 +32,7 @@ impl Session {
         own: Account,
         request: u32,
         url: &str,
+        code: Secret<String>,
         now: Instant,
     ) {
         let fits = url.len() <= limits::DEVICE_LINK_URL_BYTES;
@@ -40,7 +44,9 @@ impl Session {
             return self.refuse(request, refusal, "");
         }
         let link = NewLink { device: DeviceId(self.unique()), secret: self.secret() };
-        if let Some(change) = self.propose_token(own, request, link.token(), now) {
+        if let Some(change) =
+            self.propose_token(own, request, NewToken { code, ..link.token() }, now)
+        {
             change.link = Some(link.answer(request, &page.to_string()));
         }
     }
@@ -72,6 +78,7 @@ impl Session {
             key: pairing.key,
             verified,
             after: 0,
+            proof: LoginProof::DeviceLink,
             result: LoginResult::WithLink,
         };
         self.add_device(new, now);

@@ -52,6 +52,7 @@ impl Session {
             session,
             after: self.epoch(device),
             passwords: user.passwords,
+            proof: self.login_proof(&credentials.factor),
         };
         let code_hash = user.account.password_link.code_hash;
         let choice = ChoosePassword { login, code_hash, password_hash };

@@ -74,6 +74,10 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
             let result = new_password(&queries, peer, user, change).await;
             QueryResult::NewPassword { request, keep_devices, result }
         }
+        Query::FactorPassword { request, name, password, command } => {
+            let result = verify(&queries, peer, &name, password.0).await;
+            QueryResult::FactorPassword { request, command, result }
+        }
         Query::Barrier => QueryResult::Barrier(barrier(&queries.server).await),
         Query::Applied(index) => {
             QueryResult::Applied(queries.server.node.wait_applied(index, CATCH_UP).await)

@@ -1,7 +1,7 @@
 //! The feeds that a client has subscribed to, and how far it has got them.
 
 use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_wire::message::Details;
+use rustchat_wire::message::{Details, Security};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::time::Duration;
@@ -15,6 +15,8 @@ pub(super) struct Feeds {
     pub urgent: BTreeMap<ConversationId, UrgentFeed>,
     pub directory: Option<DirectoryFeed>,
     pub has_suggested_name: bool,
+    /// What the client was last told.
+    pub security: Security,
 }
 
 #[derive(Debug)]

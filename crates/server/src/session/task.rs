@@ -1,6 +1,7 @@
 //! Drives one session: its socket, mailbox, queries and timers. The decisions are made in
 //! [`super`].
 
+mod change_records;
 mod driver;
 
 pub(crate) use driver::Driver;

@@ -55,7 +55,13 @@ async fn new_token(device: &Device) -> Option<String> {
     let token = DeviceToken::new(random(), random());
     let token_hash = *blake3::hash(&token.secret).as_bytes();
     let label = format!("irc{}", random::<u16>());
-    let new = NewToken { device: token.device, token_hash, label, no_replay: one_in(4) };
+    let new = NewToken {
+        device: token.device,
+        token_hash,
+        label,
+        no_replay: one_in(4),
+        code: Default::default(),
+    };
     client.add_token(new).await.ok().map(|()| token.text())
 }
 

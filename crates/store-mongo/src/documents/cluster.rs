@@ -26,6 +26,7 @@ document!(Meta {
     upgraded_from_0_3: Sparse,
     backup_recipients: Sparse,
     backup_copiers: Sparse,
+    login_policy: Sparse,
 });
 
 document!(Invitation {

@@ -26,6 +26,7 @@ document!(Device, names: Directory {
     token,
     name: Nullable,
     push: Sparse,
+    access: Sparse,
 });
 
 document!(IrcDevice { gaps, ended_epoch });

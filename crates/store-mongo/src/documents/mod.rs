@@ -5,6 +5,7 @@ mod cluster;
 mod conversations;
 mod devices;
 pub(crate) mod exports;
+mod factors;
 mod files;
 mod forms;
 mod layout;

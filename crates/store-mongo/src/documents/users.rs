@@ -33,12 +33,14 @@ document!(Account {
     former_names: Sparse,
     identity: Sparse,
     drill: Sparse,
+    factor: Sparse,
 });
 
 document!(PasswordLink {
     code_hash,
     expires_at_ms as "expires_at": Date,
     began_ms as "began_at": Date,
+    origin: Sparse,
 });
 
 document!((ConversationId, u64) as (conversation, at_ms) { conversation, at_ms as "at": Date });

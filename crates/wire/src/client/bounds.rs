@@ -88,6 +88,9 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[46, 2, 5], limits::RUNS_PER_FRAME, "number of writers"),
     Bound::new(&[47, 3], limits::STATUS_ITEMS, "number of people"),
     Bound::new(&[48, 4, 1], limits::RUNS_PER_FRAME, "number of outcomes"),
+    Bound::new(&[50, 8], limits::DEVICES_LISTED, "number of devices"),
+    Bound::new(&[51, 7], limits::STATUS_ITEMS, "number of recovery codes"),
+    Bound::new(&[53, 2], limits::DEVICES_LISTED, "number of devices"),
     Bound::new(&[49, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
     Bound::new(&[49, 3], limits::STATUS_ITEMS, "number of pins"),
 ];

@@ -2,6 +2,7 @@
 
 use crate::convert::with::{
     bits, cluster_or_zero, fixed, fixed_or_none, known, narrow, or_default, or_none, required,
+    unless_default,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
@@ -37,7 +38,7 @@ conversion!(enum Request = Frame {
     Lookup { request, name } = Lookup(pb::Lookup),
     IrcAccess { request } = AskIrcAccess(pb::AskIrcAccess),
     Devices { request } = Devices(pb::Devices),
-    Revoke { request, device: _ } = Revoke(pb::Revoke),
+    Revoke { request, device: _, with_descendants } = Revoke(pb::Revoke),
     ChangePassword(change: _) = ChangePassword,
     Certify { request } = Certify(pb::Certify),
     Visit { certificate: required("certificate"), signature } = Visit(pb::Visit),
@@ -63,11 +64,15 @@ conversion!(enum Request = Frame {
     File { request, range: required("range of a file") } = FetchFile(pb::FetchFile),
     WebUrls { request } = AskWebUrls(pb::AskWebUrls),
     Pair(pairing: _) = Pair,
-    NewDeviceLink { request, url } = NewDeviceLink(pb::NewDeviceLink),
+    NewDeviceLink { request, url, code: _ } = NewDeviceLink(pb::NewDeviceLink),
     PushInfo { request } = AskPush(pb::AskPush),
     FetchThread(fetch: _) = FetchThread,
     CountReplies(count: _) = CountReplies,
     PreviewRoom { request, room: _ } = PreviewRoom(pb::PreviewRoom),
+    Security { request } = AskSecurity(pb::AskSecurity),
+    NewFactor { request } = NewFactor(pb::NewFactor),
+    ChangeFactor(change: _) = ChangeFactor,
+    Descendants { request, device: _ } = AskDescendants(pb::AskDescendants),
 } to_pb {
     &Self::ChangeRoom {
         request,
@@ -119,18 +124,19 @@ conversion!(struct Credentials = pb::Register {
     password,
     key as device_key: fixed_or_none("device key"),
     invite,
+    factor: unless_default,
 });
 
 /// A login has no invitation.
 impl Convert<pb::Login> for Credentials {
     fn to_pb(&self) -> pb::Login {
-        let pb::Register { name, password, device_key, invite: _ } = self.to_pb();
-        pb::Login { name, password, device_key }
+        let pb::Register { name, password, device_key, invite: _, factor } = self.to_pb();
+        pb::Login { name, password, device_key, factor }
     }
 
     fn from_pb(login: pb::Login) -> Result<Self, WireError> {
-        let pb::Login { name, password, device_key } = login;
-        Self::from_pb(pb::Register { name, password, device_key, invite: String::new() })
+        let pb::Login { name, password, device_key, factor } = login;
+        Self::from_pb(pb::Register { name, password, device_key, invite: String::new(), factor })
     }
 }
 

@@ -60,6 +60,9 @@ conversion!(enum Reply = Frame {
     Thread(thread: _) = Thread,
     ReplyCounts(counts: _) = ReplyCounts,
     RoomPreview(preview: _) = RoomPreview,
+    Security(security: _) = Security,
+    FactorOffer(offer: _) = FactorOffer,
+    Descendants { request, devices: _ } = Descendants(pb::Descendants),
     Unnotified { conversation: _, text, invitees } = Unnotified(pb::Unnotified),
     Skipped { conversation: _, from: _, to: _, unplaced: _ } = Skipped(pb::Skipped),
 } to_pb {
@@ -143,7 +146,14 @@ conversion!(struct ReplyCount = pb::ReplyCount {
 });
 
 conversion!(struct DeviceLink = pb::DeviceLink { request, link, device: _, valid_ms, qr_width, qr });
-conversion!(struct DeviceInfo = pb::DeviceInfo { id: _, added_at_ms, seen_at_ms, revoked, own });
+conversion!(struct DeviceInfo = pb::DeviceInfo {
+    id: _,
+    added_at_ms,
+    seen_at_ms,
+    revoked,
+    own,
+    added_by: or_none,
+});
 conversion!(struct DeviceCertificate = pb::DeviceCertificate {
     cluster: _,
     user: _,

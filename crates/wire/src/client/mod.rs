@@ -6,6 +6,7 @@ mod from_client;
 mod from_server;
 mod history;
 mod older_clients;
+mod security;
 mod status;
 
 pub use frames::*;

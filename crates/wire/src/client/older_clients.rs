@@ -7,6 +7,9 @@ use rustchat_chat::event::Outcome;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 
+const NO_SECOND_FACTOR: &str = "this account needs a second factor, which this client cannot give: \
+    use rustchat 0.5.0 or the web UI, or for IRC a token from `rustchat irc add`";
+
 /// Translates an encoded push or page of history for a client without [`EDITS`]: it gets edits,
 /// deletions and reactions as texts. Other messages stay as they are.
 ///
@@ -34,7 +37,11 @@ pub fn with_older_refusals(mut reply: Reply, features: ClientFeatures) -> Reply 
         | Reply::Warning { cause: refusal, text } => {
             let substitute = known_refusal(*refusal, features);
             if substitute != *refusal {
-                *text = refusal.to_string();
+                *text = match refusal {
+                    Refusal::CodeNeeded | Refusal::EnrolmentNeeded => NO_SECOND_FACTOR.to_owned(),
+                    Refusal::PasswordTooShort => std::mem::take(text),
+                    _ => refusal.to_string(),
+                };
                 *refusal = substitute;
             }
         }
@@ -78,6 +85,9 @@ pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
         | Refusal::TooManyMutes
         | Refusal::WrongDrillCode
         | Refusal::TooManyUrgent => (ClientFeatures::PUSH, Refusal::NotAllowed),
+        newer if newer.is_about_login_policy() => {
+            (ClientFeatures::SECOND_FACTOR, Refusal::BadCredentials)
+        }
         _ => return refusal,
     };
     if features.contains(needed) { refusal } else { older }

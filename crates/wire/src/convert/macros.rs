@@ -150,7 +150,7 @@ macro_rules! conversion {
             }
         }
     };
-    (newtype $own:ty = $pb:ty $(: $with:ident($argument:expr))?) => {
+    (newtype $own:ty = $pb:ty $(: $with:tt $(($argument:expr))?)?) => {
         impl $crate::convert::Convert<$pb> for $own {
             fn to_pb(&self) -> $pb {
                 let Self(value) = self;
@@ -158,7 +158,7 @@ macro_rules! conversion {
             }
 
             fn from_pb(value: $pb) -> Result<Self, $crate::WireError> {
-                Ok(Self(conversion!(@from_pb value $($with($argument))?)))
+                Ok(Self(conversion!(@from_pb value $($with $(($argument))?)?)))
             }
         }
     };

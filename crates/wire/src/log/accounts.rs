@@ -1,7 +1,7 @@
 //! Commands about users and their devices, and what they add to the rows.
 
 use crate::convert::conversion;
-use crate::convert::with::{fixed, known, required, unless_default};
+use crate::convert::with::{fixed, known, or_none, required, unless_default};
 use crate::pb;
 use crate::pb::change_user::Action;
 use rustchat_chat::command::{
@@ -18,6 +18,7 @@ conversion!(enum AccountCommand = pb::account_command::Command {
     AddUsers(add: _) = AddUsers,
     ChangeUser(change: _) = ChangeUser,
     ChoosePassword(choice: _) = ChoosePassword,
+    ChangeFactor(change: _) = ChangeFactor,
     Erase(erase: _) = Erase,
     RevokeInvitation(hash: fixed("invitation")) = RevokeInvitation,
     AddToken(add: _) = AddToken,
@@ -40,6 +41,7 @@ conversion!(struct PasswordLink = pb::PasswordLink {
     code_hash: fixed("hash of a link"),
     expires_at_ms,
     began_ms,
+    origin: _,
 });
 conversion!(struct ChoosePassword = pb::ChoosePassword {
     login: required("login"),
@@ -58,6 +60,8 @@ conversion!(enum UserAction = Action {
     ResetPassword { password_hash, keep_devices } = Password(pb::ResetPassword),
     ResetWithLink { link: required("link"), keep_devices } = Link(pb::ResetWithLink),
     Revoke(devices: _) = Revoke(pb::RevokeDevices),
+    ResetFactor {} = ResetFactor(pb::ResetFactor),
+    CancelPasswordLink {} = CancelLink(pb::CancelPasswordLink),
     SetOperator(on) = Operator,
     SetEmergency(on) = Emergency,
     SetHookLayout { hook: _, layout: _ } = HookLayout(pb::SetHookLayout),
@@ -90,6 +94,8 @@ conversion!(struct AddToken = pb::AddTokenAs {
     no_replay,
     hook: _,
     calls: unless_default,
+    code: _,
+    operator_device: or_none,
 });
 conversion!(struct HookPost = pb::HookPost {
     device: _,
@@ -120,6 +126,7 @@ conversion!(struct Account = pb::AccountRow {
     former_names,
     identity,
     drill: unless_default,
+    factor: _,
 });
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,

@@ -25,6 +25,7 @@ conversion!(enum Command = Kind {
     RemoveDevice(remove: _) = RemoveDevice,
     SetPassword(set: _) = SetPassword,
     SetRegistration(registration: _) = SetRegistration(pb::SetRegistration),
+    SetLoginPolicy(policy: _) = LoginPolicy,
     SetBackupRecipients(keys) = BackupRecipients(pb::SetBackupRecipients),
     SetBackupCopying { node_id: _, is_on } = BackupCopying(pb::SetBackupCopying),
     Invite(invitation: _) = Invite,
@@ -86,6 +87,7 @@ conversion!(struct Register = pb::RegisterUser {
     device_key: copied,
     session: _,
     invite: fixed_or_none("invitation"),
+    proof: _,
 });
 conversion!(struct AddDevice = pb::AddDevice {
     user: _,
@@ -95,6 +97,7 @@ conversion!(struct AddDevice = pb::AddDevice {
     session: _,
     after,
     passwords,
+    proof: _,
 });
 conversion!(struct Attach = pb::Attach {
     device: _,
@@ -107,6 +110,7 @@ conversion!(struct RemoveDevice = pb::RemoveDevice {
     device: _,
     by: required("speaker"),
     change: _,
+    with_descendants,
 });
 conversion!(struct SetPassword = pb::SetPassword {
     user: _,

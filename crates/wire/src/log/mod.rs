@@ -2,6 +2,7 @@
 
 mod accounts;
 mod commands;
+mod factors;
 mod files;
 mod push;
 mod rows;

@@ -18,6 +18,7 @@ conversion!(struct Meta = pb::MetaRow {
     upgraded_from_0_3,
     backup_recipients,
     backup_copiers: _,
+    login_policy: unless_default,
     last_user,
     last_conversation,
     last_at_ms,
@@ -56,6 +57,7 @@ conversion!(struct Device = pb::DeviceRow {
     token: _,
     push: _,
     name,
+    access: unless_default,
 });
 
 conversion!(struct Conversation = pb::ConversationRow {

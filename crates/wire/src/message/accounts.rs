@@ -1,5 +1,6 @@
 //! Users, their passwords and their devices.
 
+use super::security::FactorInput;
 use crate::certificate::PublicKey;
 use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::rows::{User, UserStatus};
@@ -15,6 +16,7 @@ pub struct Credentials {
     pub key: Option<PublicKey>,
     /// For a registration: the code of an invitation; empty if there is none.
     pub invite: String,
+    pub factor: FactorInput,
 }
 
 impl std::fmt::Debug for Credentials {
@@ -52,6 +54,8 @@ pub struct DeviceInfo {
     pub revoked: bool,
     /// This is the requesting device.
     pub own: bool,
+    /// The device that made its token or link; `None` if there is none, or none was recorded.
+    pub added_by: Option<DeviceId>,
 }
 
 /// A user of the cluster. All texts come from other people.

@@ -29,6 +29,10 @@ bitflags::bitflags! {
         const NEWEST_FIRST = 4096;
         /// It reads public rooms without joining them.
         const PUBLIC_ROOMS = 8192;
+        /// It knows the refusals about second factors, and can enrol during a login.
+        const SECOND_FACTOR = 16384;
+        /// It wants to be told of new devices and of changes to the second factor.
+        const SECURITY_FEED = 32768;
     }
 
     /// The features in a server's welcome.
@@ -72,5 +76,7 @@ bitflags::bitflags! {
         const THREADS = 262_144;
         /// Searches for whole words, with exclusions and in public rooms, and previews of rooms.
         const FULL_SEARCH = 524_288;
+        /// The cluster supports second factors, and records which device added which.
+        const SECOND_FACTOR = 1_048_576;
     }
 }

@@ -8,6 +8,7 @@ mod history;
 pub(crate) mod push;
 mod reply;
 mod request;
+mod security;
 mod sends;
 mod session;
 mod threads;
@@ -28,6 +29,7 @@ pub use push::{
 pub use reply::Reply;
 pub(crate) use request::{NO_REQUEST, WARNING};
 pub use request::{Request, is_request_number, next_request_number};
+pub use security::{ChangeFactor, DeviceSummary, FactorChange, FactorInput, FactorOffer, Security};
 pub use sends::{Ack, OutcomeRun, SendRun, Unplaced};
 pub use session::{Challenge, ClusterState, Cursor, Hello, Purpose, Ready, Welcome, Where};
 pub use threads::{CountReplies, FetchThread, ReplyCount, ReplyCounts, Thread};

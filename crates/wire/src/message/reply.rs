@@ -5,6 +5,7 @@ use super::conversations::{ConversationInfo, Details, MarkEntry, Member};
 use super::features::ServerFeatures;
 use super::history::{Matches, RoomPreview};
 use super::push::PushInfo;
+use super::security::{DeviceSummary, FactorOffer, Security};
 use super::sends::{Ack, Unplaced};
 use super::session::{ClusterState, Ready, Welcome, Where};
 use super::threads::{ReplyCounts, Thread};
@@ -189,6 +190,12 @@ pub enum Reply {
     ReplyCounts(ReplyCounts),
     /// Answer to `PreviewRoom`.
     RoomPreview(RoomPreview),
+    /// Answer to `Security`; also sent when it changes.
+    Security(Security),
+    /// Answer to `NewFactor`; also precedes the refusal of a login that must enrol.
+    FactorOffer(Box<FactorOffer>),
+    /// Answer to `Descendants`.
+    Descendants { request: u32, devices: Vec<DeviceSummary> },
     /// Mentions in messages of this device have notified nobody.
     Unnotified {
         conversation: ConversationId,

@@ -4,6 +4,7 @@ use super::accounts::{ChangePassword, Credentials};
 use super::conversations::MarkEntry;
 use super::features::ServerFeatures;
 use super::history::{Fetch, Search};
+use super::security::ChangeFactor;
 use super::sends::SendRun;
 use super::session::{Cursor, Hello};
 use super::threads::{CountReplies, FetchThread};
@@ -17,6 +18,7 @@ use rustchat_chat::feature::Feature;
 use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use rustchat_chat::rooms::Switch;
+use rustchat_chat::secret::Secret;
 
 /// The request number in an answer to the hello or the login.
 pub(crate) const NO_REQUEST: u32 = 0;
@@ -89,6 +91,8 @@ pub enum Request {
     Revoke {
         request: u32,
         device: DeviceId,
+        /// Also revokes what `Descendants` lists.
+        with_descendants: bool,
     },
     ChangePassword(ChangePassword),
     /// Answered with `Done`.
@@ -187,6 +191,8 @@ pub enum Request {
         request: u32,
         /// The new device reaches the page here.
         url: String,
+        /// A code of the second factor; empty if the user has none.
+        code: Secret<String>,
     },
     PushInfo {
         request: u32,
@@ -198,12 +204,33 @@ pub enum Request {
         request: u32,
         room: ConversationId,
     },
+    Security {
+        request: u32,
+    },
+    /// Answered with `FactorOffer`.
+    NewFactor {
+        request: u32,
+    },
+    /// Answered with `Done`.
+    ChangeFactor(ChangeFactor),
+    Descendants {
+        request: u32,
+        device: DeviceId,
+    },
 }
 
 impl Request {
     /// A server without these features cannot answer the request.
     pub const fn required_features(&self) -> ServerFeatures {
         match self {
+            Self::Security { .. }
+            | Self::NewFactor { .. }
+            | Self::ChangeFactor(_)
+            | Self::Descendants { .. }
+            | Self::Revoke { with_descendants: true, .. }
+            | Self::SetAttribute { attribute: Attribute::DevicesSeen { .. }, .. } => {
+                ServerFeatures::SECOND_FACTOR
+            }
             Self::PushInfo { .. } => ServerFeatures::PUSH,
             Self::FetchThread(_)
             | Self::CountReplies(_)

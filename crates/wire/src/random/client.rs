@@ -1,5 +1,6 @@
 //! Random messages between clients and servers.
 
+use super::factors;
 use super::parts::{address, target};
 use super::status::status;
 use super::{
@@ -65,6 +66,7 @@ fn credentials(rng: &mut StdRng) -> Credentials {
         password: text(rng),
         key: some(rng, |rng| rng.random()),
         invite: text(rng),
+        factor: some(rng, factors::input).unwrap_or_default(),
     }
 }
 
@@ -76,7 +78,7 @@ fn send_run(rng: &mut StdRng) -> SendRun {
 
 pub fn request(rng: &mut StdRng) -> Request {
     let request = small(rng);
-    match rng.random_range(0..40) {
+    match rng.random_range(0..42) {
         0 => Request::Hello(hello(rng)),
         1 => Request::Register(credentials(rng)),
         2 => Request::Login(Credentials { invite: String::new(), ..credentials(rng) }),
@@ -97,7 +99,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         }),
         8 => Request::Lookup { request, name: text(rng) },
         9 => Request::Devices { request },
-        10 => Request::Revoke { request, device: device(rng) },
+        10 => Request::Revoke { request, device: device(rng), with_descendants: rng.random() },
         11 => Request::ChangePassword(ChangePassword {
             request,
             old: text(rng),
@@ -138,10 +140,11 @@ pub fn request(rng: &mut StdRng) -> Request {
         25 => Request::WebUrls { request },
         26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
         27..30 => files::request(rng),
-        30 => Request::NewDeviceLink { request, url: text(rng) },
+        30 => Request::NewDeviceLink { request, url: text(rng), code: factors::typed_code(rng) },
         31 => Request::PushInfo { request },
         32 | 33 => super::threads::request(rng),
         34 => Request::PreviewRoom { request, room: conversation(rng) },
+        35 | 36 => factors::request(rng),
         _ => attributes::request(rng),
     }
 }
@@ -242,13 +245,15 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
         seen_at_ms: rng.random(),
         revoked: rng.random(),
         own: rng.random(),
+        added_by: some(rng, device),
     }
 }
 
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..46) {
+    match rng.random_range(0..48) {
+        46 | 47 => factors::reply(rng),
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -344,6 +349,7 @@ pub fn reply(rng: &mut StdRng) -> Reply {
 
 fn new_token(rng: &mut StdRng) -> NewToken {
     NewToken {
+        code: factors::typed_code(rng),
         device: device(rng),
         token_hash: rng.random(),
         label: text(rng),

@@ -3,8 +3,8 @@
 use super::parts::target;
 use super::rooms::{self, session_ref};
 use super::{
-    attributes, blob, body, cluster, conversation, device, export, list, number, push_log, refusal,
-    runs, seq, some, space, text, user,
+    attributes, blob, body, cluster, conversation, device, export, factors, list, number, push_log,
+    refusal, runs, seq, some, space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
 use rand::Rng;
@@ -57,6 +57,7 @@ pub fn command(rng: &mut StdRng) -> Command {
                 device_key,
                 session,
                 invite: some(rng, |rng| rng.random()),
+                proof: factors::proof(rng),
             })
         }
         2 => Command::AddDevice(AddDevice {
@@ -67,6 +68,7 @@ pub fn command(rng: &mut StdRng) -> Command {
             session,
             after,
             passwords: rng.random(),
+            proof: factors::proof(rng),
         }),
         3 => Command::Send(Send {
             device,
@@ -85,10 +87,17 @@ pub fn command(rng: &mut StdRng) -> Command {
             notes: None,
         })),
         5 => Command::SetFormat(Format(rng.random())),
+        9 if rng.random() => Command::SetLoginPolicy(factors::policy(rng)),
         9 => Command::SetRegistration(registration(rng)),
         10 => Command::Invite(invitation(rng)),
         6 => Command::Attach(Attach { device, token_hash, session, after }),
-        7 => Command::RemoveDevice(RemoveDevice { user, device, by, change }),
+        7 => Command::RemoveDevice(RemoveDevice {
+            user,
+            device,
+            by,
+            change,
+            with_descendants: rng.random(),
+        }),
         8 => Command::SetPassword(SetPassword {
             user,
             by,
@@ -124,6 +133,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             let messages = list(rng, 0, body).iter().filter_map(|body| body.refers_to).collect();
             AccountCommand::Erase(Erase { user, version, change, device, conversation, messages })
         }
+        2 if rng.random() => AccountCommand::ChangeFactor(factors::change(rng)),
         2 => AccountCommand::RevokeInvitation(rng.random()),
         3 => AccountCommand::AddToken(AddToken {
             by: rooms::change(rng).by,
@@ -135,6 +145,8 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             no_replay: rng.random(),
             hook: some(rng, self::conversation),
             calls: push_log::calls(rng),
+            code: some(rng, factors::code),
+            operator_device: some(rng, self::device),
         }),
         4 => {
             let (id, subject, key, window_ms, only_if_first) = rng.random();
@@ -181,6 +193,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
                 session: LoginId(rng.random()),
                 after: rng.random(),
                 passwords: version,
+                proof: factors::proof(rng),
             },
             code_hash: rng.random(),
             password_hash: text(rng),
@@ -191,7 +204,8 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
 
 fn password_link(rng: &mut StdRng) -> rows::PasswordLink {
     let (code_hash, expires_at_ms, began_ms) = rng.random();
-    rows::PasswordLink { code_hash, expires_at_ms, began_ms }
+    let origin = some(rng, |rng| rows::LinkOrigin { at_ms: rng.random(), by: some(rng, device) });
+    rows::PasswordLink { code_hash, expires_at_ms, began_ms, origin }
 }
 
 fn hook_layout(rng: &mut StdRng) -> rows::HookLayout {
@@ -201,7 +215,9 @@ fn hook_layout(rng: &mut StdRng) -> rows::HookLayout {
 
 fn user_action(rng: &mut StdRng) -> UserAction {
     match rng.random_range(0..9) {
+        0 if rng.random() => UserAction::ResetFactor,
         0 => UserAction::Disable,
+        1 if rng.random() => UserAction::CancelPasswordLink,
         1 => UserAction::Enable,
         2 => UserAction::Delete,
         3 => UserAction::Rename(text(rng)),
@@ -314,6 +330,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         upgraded_from_0_3: rng.random(),
         backup_recipients: list(rng, 0, text),
         backup_copiers: list(rng, 0, |rng| NodeId(rng.random())),
+        login_policy: some(rng, factors::policy).unwrap_or_default(),
         last_user: rng.random(),
         last_conversation: rng.random(),
         last_at_ms: rng.random(),
@@ -340,6 +357,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         former_names: list(rng, 0, text),
         identity: list(rng, 0, text),
         drill: some(rng, push_log::drill).unwrap_or_default(),
+        factor: some(rng, factors::factor),
     };
     rows::User {
         id: user(rng),
@@ -384,6 +402,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         token: some(rng, token).map(Box::new),
         push: some(rng, push_log::subscription).map(Box::new),
         name: text(rng),
+        access: some(rng, factors::access).unwrap_or_default(),
     }
 }
 

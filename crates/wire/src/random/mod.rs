@@ -3,6 +3,7 @@
 
 mod attributes;
 mod client;
+mod factors;
 mod files;
 mod links;
 mod log;

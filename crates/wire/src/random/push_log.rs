@@ -52,6 +52,7 @@ pub(super) fn attribute(rng: &mut StdRng) -> Attribute {
         4 => Attribute::Take { conversation: conversation(rng), seq: seq(rng) },
         5 => Attribute::ConfirmDrill { code: rng.random() },
         6 => Attribute::Mute { conversation: conversation(rng), until_ms: rng.random() },
+        7 if rng.random() => Attribute::DevicesSeen { upto_ms: rng.random() },
         7 => Attribute::AwayUntil { until_ms: rng.random() },
         8 => Attribute::TeamMembers { team: text(rng), members: list(rng, 0, text) },
         9 => Attribute::SeeMentions { conversation: conversation(rng), seqs: list(rng, 0, seq) },

@@ -30,6 +30,7 @@ fn register(name: &str, number: u8) -> Command {
         device_key: Bytes::new(),
         session: LoginId([number; 16]),
         invite: None,
+        proof: Default::default(),
     })
 }
 

@@ -28,6 +28,7 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     AwayUntil { until_ms } = AwayUntilMs,
     TeamMembers { team, members } = TeamMembers(pb::TeamMembers),
     SeeMentions { conversation: _, seqs: _ } = SeeMentions(pb::SeenMentions),
+    DevicesSeen { upto_ms } = DevicesSeenMs,
     FollowThread { conversation: _, root: required("message id"), on } = FollowThread(pb::FollowThread),
 } from_pb {
     // Requests and commands decode this one as a change of its room.

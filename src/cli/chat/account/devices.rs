@@ -158,6 +158,7 @@ mod tests {
             seen_at_ms: 0,
             revoked: false,
             own,
+            added_by: None,
         };
         let all = [device(0xa1, false), device(0xa2, false), device(0xb0, true)];
         assert_eq!(choose(&all, "A1").ok().map(|d| d.id), Some(all[0].id));

@@ -65,7 +65,9 @@ async fn add(
     let token = DeviceToken::new(rand::random(), rand::random());
     let device = token.device;
     let token_hash = *blake3::hash(&token.secret).as_bytes();
-    client.add_token(NewToken { device, token_hash, label: name.to_owned(), no_replay }).await?;
+    let label = name.to_owned();
+    let code = Default::default();
+    client.add_token(NewToken { device, token_hash, label, no_replay, code }).await?;
     let settings = IrcSettings { first, servers: &servers, user, token: &token.text() };
     let hosts = if access.hosts.is_empty() { vec![first.host.clone()] } else { access.hosts };
     let entry = |server: &IrcServer| {

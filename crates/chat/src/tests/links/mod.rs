@@ -63,6 +63,7 @@ impl Cluster {
                 device_key: Bytes::new(),
                 session: LoginId(own.0),
                 invite: None,
+                proof: Default::default(),
             }));
         }
         new.apply(commands);

@@ -129,6 +129,8 @@ fn a_webhook_mentions_everybody_in_a_large_room() {
         no_replay: false,
         calls: Default::default(),
         hook: Some(OPS),
+        code: None,
+        operator_device: None,
     })));
     let bodies = vec![Body::text("@all the database is down")];
     let post = HookPost {

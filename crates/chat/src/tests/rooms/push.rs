@@ -69,6 +69,8 @@ impl World {
             no_replay: false,
             hook,
             calls,
+            code: None,
+            operator_device: None,
         })));
     }
 

@@ -79,6 +79,7 @@ impl Chat {
                 device_key: Default::default(),
                 session: LoginId([number; 16]),
                 invite: None,
+                proof: Default::default(),
             };
             chat.commit(Command::Register(register)).await;
             chat.change(RoomAction::SetRole { user: user(number.into()), role }).await;
@@ -136,6 +137,8 @@ impl Chat {
             no_replay: false,
             calls: HookCalls { people: vec![user(2)], urgent: true, ..HookCalls::default() },
             hook: Some(OPS),
+            code: None,
+            operator_device: None,
         };
         self.commit(Command::Account(AccountCommand::AddToken(token))).await;
     }

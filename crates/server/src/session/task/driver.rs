@@ -1,8 +1,11 @@
 //! Connects a session to the rest of its server, whichever protocol the client speaks.
 
+use super::change_records::ChangeRecords;
+use crate::audit::Entry;
 use crate::hub::Mailbox;
 use crate::listener::Permits;
 use crate::presence::VisibleSession;
+use crate::session::AuditNote;
 use crate::session::services::SessionServices;
 use crate::session::{Output, QueryResult, Session, queries};
 use crate::shares::Share;
@@ -25,6 +28,7 @@ pub(crate) struct Driver {
     peer: SocketAddr,
     /// The protocol, for the audit trail.
     via: &'static str,
+    change_records: ChangeRecords,
     pub mailbox: Mailbox,
     pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
     pub permits: Permits,
@@ -47,6 +51,7 @@ impl Driver {
     ) -> Self {
         let mailbox = sessions.hub.attach();
         Self {
+            change_records: ChangeRecords::new(Arc::clone(&sessions.audit)),
             sessions,
             peer,
             via,
@@ -84,13 +89,23 @@ impl Driver {
                 session.burst(Instant::now(), || self.sessions.server.node.take_burst());
             }
         }
-        for attempt in session.take_logins() {
-            self.sessions.audit.record(attempt.entry(self.peer.ip(), self.via));
-        }
+        session.take_audit_notes().into_iter().for_each(|note| self.record(note));
         if let Some(permit) = &mut self.permits.before_login {
             permit.set_busy(!self.queries.is_empty());
         }
         rest
+    }
+
+    fn record(&mut self, note: AuditNote) {
+        let from = self.peer.ip();
+        match note {
+            AuditNote::Login(attempt) => self.sessions.audit.record(attempt.entry(from, self.via)),
+            AuditNote::ChangeRequested { id, user, device, what } => {
+                let entry = Entry::change(&user, from, self.via).with_device(Some(device));
+                self.change_records.begin(id, entry, what);
+            }
+            AuditNote::ChangeSettled { id, result } => self.change_records.end(id, result),
+        }
     }
 
     fn execute_one(&mut self, session: &mut Session, output: Output) -> Option<Output> {

@@ -46,6 +46,7 @@ fn with_a_key(key: &DeviceKey) -> Server {
         session: LoginId([8; 16]),
         after: 1,
         passwords: 0,
+        proof: Default::default(),
     })])
 }
 

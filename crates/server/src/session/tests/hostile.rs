@@ -35,6 +35,11 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             keep_devices: change.keep_devices,
             result: result(fine).map(|()| PasswordChange::AlreadySet),
         },
+        Query::FactorPassword { request, command, .. } => {
+            let verified = Verified { user: command.user, passwords: 0, token: [4; 32] };
+            let result = result(fine).map(|()| Some(verified));
+            QueryResult::FactorPassword { request, command, result }
+        }
         Query::Barrier => QueryResult::Barrier(result(fine)),
         Query::Applied(_) => QueryResult::Applied(fine),
         Query::Page(change) => {

@@ -78,6 +78,7 @@ impl<'a> World<'a> {
                 device_key: Default::default(),
                 session: LoginId([1; 16]),
                 invite: None,
+                proof: Default::default(),
             })
         };
         let found = Command::InitCluster { cluster: ClusterId([7; 16]), name: "west".to_owned() };

@@ -36,6 +36,7 @@ pub(super) fn register(name: &str, device: u8) -> Command {
         device_key: Bytes::new(),
         session: LoginId([device; 16]),
         invite: None,
+        proof: Default::default(),
     })
 }
 
@@ -476,6 +477,7 @@ fn a_token_that_is_not_known_is_refused_only_by_a_state_that_is_current() {
         session: LoginId([8; 16]),
         after: 1,
         passwords: 0,
+        proof: Default::default(),
     });
     server.state.write(|r| r.state.apply(9, &[login]));
     session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
@@ -550,6 +552,7 @@ fn a_device_with_a_key_must_sign_what_this_connection_wants_signed() {
         session: LoginId([8; 16]),
         after: 1,
         passwords: 0,
+        proof: Default::default(),
     });
     let server = server(vec![login]);
     let (first, challenge) = challenge_of(&server, 9);

@@ -37,6 +37,8 @@ fn with_token(format: Format, token_hash: [u8; 32], age: Duration) -> Server {
         no_replay: false,
         calls: Default::default(),
         hook: None,
+        code: None,
+        operator_device: None,
     });
     let at_ms = now_ms() - u64::try_from(age.as_millis()).unwrap();
     server.state.write(|r| r.state.apply(at_ms, &[Command::Account(add)]));

@@ -23,7 +23,12 @@ fn change(version: u64, action: UserAction) -> Command {
 }
 
 fn reset(version: u64, secret: &str, expires_at_ms: u64) -> Command {
-    let link = PasswordLink { code_hash: invitation::hash(secret), expires_at_ms, began_ms: 0 };
+    let link = PasswordLink {
+        code_hash: invitation::hash(secret),
+        expires_at_ms,
+        began_ms: 0,
+        origin: None,
+    };
     change(version, UserAction::ResetWithLink { link, keep_devices: false })
 }
 
@@ -51,6 +56,7 @@ impl LinkUse {
             password: "chosen".to_owned(),
             key: None,
             invite: "alice/secret".to_owned(),
+            factor: Default::default(),
         };
         session.on_frame(Request::Register(credentials), now);
         assert_eq!(session.outputs(), [Output::Ask(Query::Barrier)]);

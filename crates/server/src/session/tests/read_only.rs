@@ -120,6 +120,7 @@ fn the_local_state_decides_who_may_read() {
         session: LoginId([8; 16]),
         after: 1,
         passwords: 0,
+        proof: Default::default(),
     });
     for (log, device, login, expected) in [
         (vec![], 2, token("bob", 2), None),
@@ -175,7 +176,7 @@ fn nothing_is_written() {
     for write in [
         Request::Send { runs, confirmed: 0 },
         Request::Mark(vec![mark]),
-        Request::Revoke { request: 5, device: DEVICE },
+        Request::Revoke { request: 5, device: DEVICE, with_descendants: false },
     ] {
         let ordinary = outputs_after(&mut session(&server, Caller::Resumed(2)), write.clone());
         assert!(matches!(ordinary[..], [Output::Submit(_) | Output::Marks(_)]), "{ordinary:?}");

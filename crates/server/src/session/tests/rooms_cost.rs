@@ -28,6 +28,7 @@ fn with_users(count: u64) -> State {
             device_key: Bytes::new(),
             session: LoginId(id),
             invite: None,
+            proof: Default::default(),
         };
         state.apply(1, &[Command::Register(register)]);
     }

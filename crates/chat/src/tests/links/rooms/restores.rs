@@ -46,6 +46,7 @@ impl Cluster {
             device_key: Bytes::new(),
             session: LoginId(device.0),
             invite: None,
+            proof: Default::default(),
         })]);
     }
 
@@ -245,8 +246,16 @@ fn an_irc_client_does_not_reuse_numbers_that_a_restore_has_lost() {
         let token_hash = [7; 32];
         let device_key = Bytes::new();
         let session = LoginId([number; 16]);
-        let add =
-            AddDevice { user, device, token_hash, device_key, session, after: 0, passwords: 0 };
+        let add = AddDevice {
+            user,
+            device,
+            token_hash,
+            device_key,
+            session,
+            after: 0,
+            passwords: 0,
+            proof: Default::default(),
+        };
         west.apply(vec![Command::AddDevice(add)]);
         west.write(device, &east, "user1", text);
         exchange(&mut west, &mut east);

@@ -1,0 +1,13 @@
+//! Keeps secrets out of logs.
+
+use std::fmt;
+
+/// A value that `Debug` does not print.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Secret<T>(pub T);
+
+impl<T> fmt::Debug for Secret<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("(secret)")
+    }
+}

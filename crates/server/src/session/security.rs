@@ -1,0 +1,150 @@
+//! Tells a user of new devices on their account, of wrong codes, and of what a revocation leaves.
+
+use super::phase::{Account, Phase};
+use super::{Output, Session};
+use rustchat_chat::command::{Attribute, Command, RemoveDevice};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
+use rustchat_chat::text::time::rfc3339;
+use rustchat_wire::message::{ClientFeatures, DeviceSummary, Reply, Security, is_request_number};
+
+/// Devices that a warning names. It counts the others.
+const NAMED: usize = 5;
+
+fn security_of(state: &State, own: Account) -> Option<Security> {
+    let user = state.user(own.user)?;
+    let device = &state.device(own.device)?.row;
+    let factor = user.account.factor.as_deref();
+    let recovery_codes = factor.map_or(0, |factor| factor.recovery_hashes.len());
+    let wrong_codes = factor.and_then(|factor| factor.wrong).map_or(0, |wrong| wrong.count);
+    let unseen = state.unseen_devices(device).into_iter().take(limits::NEW_DEVICES_LISTED);
+    Some(Security {
+        request: 0,
+        is_enrolled: factor.is_some(),
+        is_required: state.is_factor_required(user),
+        recovery_codes: u32::try_from(recovery_codes).unwrap_or(u32::MAX),
+        is_device_confirmed: state.is_confirmed(device),
+        min_password_chars: state.meta().login_policy.min_password_chars,
+        wrong_codes: if wrong_codes < limits::FREE_CODES { 0 } else { wrong_codes },
+        new_devices: unseen.map(DeviceSummary::of).collect(),
+    })
+}
+
+fn named(devices: &[&DeviceSummary]) -> String {
+    let describe = |device: &&DeviceSummary| {
+        let name =
+            if device.name.is_empty() { String::new() } else { format!(" {:?}", device.name) };
+        format!("{}{name}, added {}", device.id.short(), rfc3339(device.added_at_ms))
+    };
+    let mut names: Vec<_> = devices.iter().take(NAMED).map(describe).collect();
+    names.extend((devices.len() > NAMED).then(|| format!("and {} more", devices.len() - NAMED)));
+    names.join("; ")
+}
+
+impl Session {
+    fn security(&self, own: Account) -> Security {
+        self.context.state.read(|r| security_of(&r.state, own)).unwrap_or_default()
+    }
+
+    pub(super) fn on_security(&mut self, own: Account, request: u32) {
+        if !is_request_number(request) {
+            return self.reject("request numbers start at 1");
+        }
+        self.send(Reply::Security(Security { request, ..self.security(own) }));
+    }
+
+    /// Whether the client shows warnings to a person, but does not know [`Reply::Security`]: an IRC
+    /// client, or an interactive one of an earlier release. Only those ask for presence.
+    const fn needs_security_warnings(&self) -> bool {
+        !self.knows(ClientFeatures::SECOND_FACTOR)
+            && self.knows(ClientFeatures::WARNINGS)
+            && (self.knows(ClientFeatures::SECURITY_FEED) || self.knows(ClientFeatures::PRESENCE))
+    }
+
+    /// Tells an interactive client what has changed since the last call.
+    pub(super) fn send_security(&mut self) {
+        let Phase::Live(live) = &self.phase else { return };
+        let own = live.account;
+        if !self.knows(ClientFeatures::SECURITY_FEED) && !self.needs_security_warnings() {
+            return;
+        }
+        let current = self.security(own);
+        let last = std::mem::replace(&mut self.feeds.security, current.clone());
+        if self.needs_security_warnings() {
+            self.warn_about_security(own, &last, &current);
+        } else if current != last {
+            self.send(Reply::Security(current));
+        }
+    }
+
+    fn warn_about_security(&mut self, own: Account, last: &Security, current: &Security) {
+        let is_told = |device: &DeviceSummary| {
+            last.new_devices
+                .iter()
+                .any(|it| (it.id, it.added_at_ms) == (device.id, device.added_at_ms))
+        };
+        let untold: Vec<_> = current.new_devices.iter().filter(|it| !is_told(it)).collect();
+        if let Some(newest) = untold.last() {
+            self.warn(format!(
+                "new on your account: device {}. If that was not you, change your password and \
+                 tell an administrator",
+                named(&untold)
+            ));
+            // If this command is lost, the next login repeats the warning.
+            let seen = Attribute::DevicesSeen { upto_ms: newest.added_at_ms };
+            let command = self.attribute_command(own, seen);
+            self.out.push(Output::Submit(Command::SetAttribute(command)));
+        }
+        if current.wrong_codes > last.wrong_codes {
+            self.warn(format!(
+                "{} wrong codes were entered for your account. If that was not you, somebody has \
+                 your password or one of your devices: change your password",
+                current.wrong_codes
+            ));
+        }
+        let must_enrol = |security: &Security| security.is_required && !security.is_enrolled;
+        if must_enrol(current) && !must_enrol(last) {
+            self.warn(
+                "this cluster requires a second factor: set it up in the web UI, or with \
+                 `rustchat factor setup` (0.5.0 or later)"
+                    .to_owned(),
+            );
+        }
+    }
+
+    fn warn(&mut self, text: String) {
+        self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+    }
+
+    fn descendants(&self, own: DeviceId, device: DeviceId) -> Vec<DeviceSummary> {
+        self.context.state.read(|r| {
+            let listed = r.state.descendants_for(own, device).into_iter();
+            listed.take(limits::DEVICES_LISTED).map(DeviceSummary::of).collect()
+        })
+    }
+
+    pub(super) fn on_descendants(&mut self, own: Account, request: u32, device: DeviceId) {
+        if !is_request_number(request) {
+            return self.reject("request numbers start at 1");
+        }
+        let devices = self.descendants(own.device, device);
+        self.send(Reply::Descendants { request, devices });
+    }
+
+    /// Tells a client that cannot ask for descendants which ones its revocation has left.
+    pub(super) fn warn_of_descendants(&mut self, remove: &RemoveDevice) {
+        if self.knows(ClientFeatures::SECOND_FACTOR) || !self.knows(ClientFeatures::WARNINGS) {
+            return;
+        }
+        let left = self.descendants(remove.by.device, remove.device);
+        if !left.is_empty() {
+            self.warn(format!(
+                "the revoked device has added devices that still have access: {}. Revoke those \
+                 that you do not know",
+                named(&left.iter().collect::<Vec<_>>())
+            ));
+        }
+    }
+}
