@@ -16,7 +16,9 @@ pub use super::administer::status::{Goal, StatusArgs};
 use super::administer::teams::TeamCommand;
 use super::administer::users::args::UserCommand;
 use super::bench::args::JobArgs;
-use super::chat::account::args::{DevicesArgs, IrcCommand, LogoutArgs, NtfyArgs, PasswdArgs};
+use super::chat::account::args::{
+    DevicesArgs, FactorArgs, IrcCommand, LogoutArgs, NtfyArgs, PasswdArgs,
+};
 use super::chat::account::off_duty::OffDutyArgs;
 pub use super::chat::args::ChatArgs;
 use super::chat::download::DownloadArgs;
@@ -74,6 +76,8 @@ pub enum Command {
     Logout(LogoutArgs),
     /// Change your password and log out your other devices
     Passwd(PasswdArgs),
+    /// Show or set up your second factor: codes from an authenticator app
+    Factor(FactorArgs),
     /// Show a live dashboard of the servers and their elections, updated twice a second
     Dash(DashArgs),
     /// Print the status of every server

@@ -61,6 +61,7 @@ fn execute(command: Command) -> Outcome {
         Command::Devices(args) => wait_for(interruptible(account::devices::run(&args))),
         Command::Offduty(args) => wait_for(interruptible(account::off_duty::run(&args))),
         Command::Passwd(args) => wait_for(interruptible(account::passwd::run(&args))),
+        Command::Factor(args) => wait_for(interruptible(account::factor::run(&args))),
         Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),
 
         Command::Status(args) => wait_for(status::run(&args)),

@@ -115,7 +115,7 @@ async fn run_tour(
         print_line("stopping the servers and deleting their data");
     }
     match ended {
-        Ended::Quit { .. } => Ok(()),
+        Ended::Quit { .. } | Ended::FactorSetup => Ok(()),
         Ended::Failed(why) => bail!(why),
     }
 }

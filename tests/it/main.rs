@@ -39,6 +39,7 @@ mod events;
 mod exactly_once;
 mod examples;
 mod export;
+mod factor_terminal;
 mod files;
 mod files_screen;
 mod files_scripts;

@@ -100,8 +100,8 @@ impl From<rustchat_client_core::ClientError> for Failure {
     fn from(error: rustchat_client_core::ClientError) -> Self {
         use rustchat_client_core::ClientError as E;
         let kind = match &error {
-            E::Refused(refusal) => kind_of_refusal(*refusal),
-            E::PasswordNeeded => Kind::Auth,
+            E::Refused(refusal) | E::Policy { refusal, .. } => kind_of_refusal(*refusal),
+            E::PasswordNeeded | E::EnrolmentNeeded(_) => Kind::Auth,
             E::NoCertificate { .. } | E::NoGuest { .. } | E::GoHome { .. } => Kind::Auth,
             E::NewCluster { .. } | E::KeyChanged { .. } | E::NoKey { .. } => Kind::Auth,
             E::ChooseCluster(_) | E::ChooseKey { .. } => Kind::Usage,
@@ -186,6 +186,9 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
         R::NameTaken | R::UnknownDevice | R::BadCredentials | R::DeviceTaken => Kind::Auth,
         R::WrongCluster | R::InvitationNeeded | R::InvitationInvalid => Kind::Auth,
         R::RegistrationClosed | R::Disabled => Kind::Auth,
+        R::CodeNeeded | R::WrongCode | R::CodeUsed | R::CodeDelayed => Kind::Auth,
+        R::EnrolmentNeeded | R::DeviceUnconfirmed => Kind::Auth,
+        R::PasswordTooShort | R::FactorRequired => Kind::Refused,
         R::OldServers | R::UserChanged => Kind::Again,
         R::NoRenamesThere | R::NotBot | R::TooManyTokens | R::OverQuota => Kind::Refused,
         R::LabelInvalid | R::EndpointInvalid | R::NoSubscription => Kind::Usage,

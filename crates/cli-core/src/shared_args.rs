@@ -27,6 +27,11 @@ pub struct ConnectArgs {
     /// Read the password from the first line of this file [default: prompt]
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_PASSWORD_FILE", help_heading = CONNECTION)]
     pub password_file: Option<PathBuf>,
+    /// Code from your authenticator app, or a recovery code, if the server asks for one (may be
+    /// repeated) [default: prompt]
+    #[arg(long, value_name = "CODE", env = "RUSTCHAT_CODE", hide_env_values = true)]
+    #[arg(value_delimiter = ',', help_heading = CONNECTION)]
+    pub code: Vec<String>,
     /// Register the user first if the name is not taken
     #[arg(long)]
     pub register: bool,

@@ -11,10 +11,12 @@ mod choose;
 mod files;
 mod home;
 mod identity;
+mod local;
 
 pub use choose::DeviceSummary;
 pub(super) use files::write_json;
 pub use home::UsedCluster;
+pub use local::LocalDevice;
 
 use super::inbox::StartPositions;
 use super::key::DeviceKey;

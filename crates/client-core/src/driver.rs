@@ -159,6 +159,8 @@ impl<E> Driver<E> {
                 .newest_first(options.is_newest_first)
                 .reading_public_rooms(options.reads_public_rooms)
                 .reading_invitations(options.reads_invitations)
+                .with_factor(options.factor.clone())
+                .watching_security(options.watches_security)
                 .naming_device(options.device_name.clone()),
             options: options.clone(),
             waiting_changes,

@@ -3,6 +3,7 @@
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_net::tls::Fingerprint;
+use rustchat_wire::message::FactorOffer;
 
 /// Explains why a user cannot read a public room without joining it.
 pub const MEMBERS_ONLY: &str = ". Only its members can read its history: ask one of them";
@@ -13,6 +14,16 @@ pub enum ClientError {
     /// The server refused, and a retry would not help.
     #[error("{0}")]
     Refused(Refusal),
+    /// The server refused because of the second factor or the login policy.
+    #[error("{}", printable(.text))]
+    Policy {
+        refusal: Refusal,
+        /// The server's explanation, which may name a delay or a minimum length.
+        text: String,
+    },
+    /// The user must enrol to add this device: see [`crate::LoginFactor::enrolment`].
+    #[error("{}", Refusal::EnrolmentNeeded)]
+    EnrolmentNeeded(Box<FactorOffer>),
     /// The device has no valid token, and no password was given.
     #[error("this device is not logged in: a password is needed")]
     PasswordNeeded,
@@ -118,4 +129,34 @@ pub enum ClientError {
     /// No answer in time; the outcome is unknown.
     #[error("no answer in time")]
     Timeout,
+}
+
+impl ClientError {
+    /// The error for a server's refusal. `text` may be empty.
+    pub(crate) fn refused(refusal: Refusal, text: String) -> Self {
+        if !refusal.is_about_login_policy() {
+            return Self::Refused(refusal);
+        }
+        let text = if text.is_empty() { refusal.to_string() } else { text };
+        Self::Policy { refusal, text }
+    }
+
+    /// The server's refusal, if that is the reason.
+    pub const fn refusal(&self) -> Option<Refusal> {
+        match self {
+            Self::Refused(refusal) | Self::Policy { refusal, .. } => Some(*refusal),
+            Self::EnrolmentNeeded(_) => Some(Refusal::EnrolmentNeeded),
+            _ => None,
+        }
+    }
+
+    /// Whether the same login or request may succeed with a code of the second factor, or with
+    /// another one.
+    pub const fn wants_code(&self) -> bool {
+        use Refusal::{CodeDelayed, CodeNeeded, CodeUsed, EnrolmentNeeded, WrongCode};
+        matches!(
+            self.refusal(),
+            Some(CodeNeeded | WrongCode | CodeUsed | CodeDelayed | EnrolmentNeeded)
+        )
+    }
 }

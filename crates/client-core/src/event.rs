@@ -8,7 +8,7 @@ use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, NodeId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry};
+use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Security};
 use std::collections::BTreeMap;
 
 /// Events of a client, in order.
@@ -87,6 +87,9 @@ pub enum ClientEvent {
     },
     /// Precedes the messages that cause it. Needs [`crate::StartOptions::report_details`].
     Details(DetailsUpdate),
+    /// The state of the user's account, when it changes. Needs
+    /// [`crate::StartOptions::watch_security`].
+    Security(Security),
     /// Needs [`crate::Client::watch_people`].
     People(PeopleUpdate),
     /// Needs [`crate::PresenceSettings::others`].

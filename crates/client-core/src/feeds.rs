@@ -55,6 +55,9 @@ pub(super) struct FeedTracker {
     /// The details that a server sends before its `Ready`.
     first_details: AllDetails,
     pub wants_people: bool,
+    pub wants_security: bool,
+    /// The program was told a state of the account.
+    pub has_security: bool,
     /// This connection has subscribed to the directory.
     is_watching: bool,
     /// The directory has all changes up to this log time.

@@ -13,6 +13,7 @@ mod presence;
 mod rooms;
 mod saved;
 mod search;
+mod security;
 mod start;
 mod threads;
 mod uploads;
@@ -159,16 +160,10 @@ impl Client {
     /// # Errors
     /// The old password is wrong, no answer in time, or the client has ended.
     pub async fn change_password(&self, change: NewPassword) -> Result<(), ClientError> {
-        let given = NewPassword { new: prepared(&change.new), ..change };
-        let normalized = NewPassword { old: prepared(&given.old), ..given.clone() };
-        let other = (normalized.old != given.old).then_some(given);
-        match (self.ask(Question::ChangePassword(normalized)).await, other) {
-            // An older server may have hashed the password without normalizing it.
-            (Err(ClientError::Refused(Refusal::BadCredentials)), Some(given)) => {
-                self.ask(Question::ChangePassword(given)).await.map(drop)
-            }
-            (result, _) => result.map(drop),
-        }
+        let NewPassword { old, new, keep_devices } = change;
+        let question =
+            |old| Question::ChangePassword(NewPassword { old, new: prepared(&new), keep_devices });
+        self.ask_with_password(&old, question).await
     }
 
     async fn ask(&self, question: Question) -> Result<Answer, ClientError> {

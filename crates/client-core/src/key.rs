@@ -55,6 +55,17 @@ impl DeviceKey {
         Bytes::copy_from_slice(self.pair.sign(&text).as_ref())
     }
 
+    /// Signs the challenge of an operator's login.
+    pub fn sign_operator_login(
+        &self,
+        cluster: ClusterId,
+        device: DeviceId,
+        challenge: &Challenge,
+    ) -> Bytes {
+        let text = proof::operator_login(cluster, device, challenge);
+        Bytes::copy_from_slice(self.pair.sign(&text).as_ref())
+    }
+
     /// Signs the challenge of a server of `cluster`, to connect there as a guest from the cluster
     /// `home`.
     pub fn sign_visit(&self, cluster: ClusterId, challenge: &Challenge, home: ClusterId) -> Bytes {

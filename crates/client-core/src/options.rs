@@ -1,6 +1,6 @@
 //! Options for starting a client.
 
-use super::PresenceSettings;
+use super::{LoginFactor, PresenceSettings};
 use std::time::Duration;
 
 /// Options of [`Client::start_with`](super::Client::start_with). The default behaves like
@@ -11,6 +11,8 @@ pub struct StartOptions {
     pub(super) recent: Option<bool>,
     pub(super) presence: PresenceSettings,
     pub(super) device_name: Option<String>,
+    pub(super) factor: LoginFactor,
+    pub(super) watches_security: bool,
     pub(super) is_newest_first: bool,
     pub(super) reads_in_outage: bool,
     pub(super) reads_invitations: bool,
@@ -70,6 +72,20 @@ impl StartOptions {
     /// [`Client::device_names`](super::Client::device_names).
     pub fn device_name(mut self, name: impl Into<String>) -> Self {
         self.device_name = Some(name.into());
+        self
+    }
+
+    /// The second factor for a login with the password. The client repeats it until a server
+    /// answers, and never after that.
+    pub fn factor(mut self, factor: LoginFactor) -> Self {
+        self.factor = factor;
+        self
+    }
+
+    /// Asks for [`ClientEvent::Security`](super::ClientEvent::Security), for a program that shows
+    /// it to a person. Its new devices leave out those that this state directory has logged in.
+    pub const fn watch_security(mut self, watches: bool) -> Self {
+        self.watches_security = watches;
         self
     }
 

@@ -9,11 +9,13 @@ use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, Use
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::secret::Secret;
 use rustchat_wire::files::{FilePart, FileRange, UploadPart};
 use rustchat_wire::message::{
-    ChangePassword, ConversationInfo, CountReplies, DeviceCertificate, DeviceInfo, Fetch,
-    FetchThread, FoundRoom, IrcAccess, IrcServer, Matches, Member, NewToken, PushInfo, Reply,
-    ReplyCounts, Request, RoomPreview, Search, ServerFeatures, Thread, next_request_number,
+    ChangeFactor, ChangePassword, ConversationInfo, CountReplies, DeviceCertificate, DeviceInfo,
+    DeviceSummary, FactorChange, FactorOffer, Fetch, FetchThread, FoundRoom, IrcAccess, IrcServer,
+    Matches, Member, NewToken, PushInfo, Reply, ReplyCounts, Request, RoomPreview, Search,
+    Security, ServerFeatures, Thread, next_request_number,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -35,6 +37,11 @@ pub enum Question {
     Lookup(String),
     Devices,
     Revoke(DeviceId),
+    RevokeWithDescendants(DeviceId),
+    Descendants(DeviceId),
+    Security,
+    NewFactor,
+    ChangeFactor(FactorRequest),
     NewToken(NewToken),
     IrcAccess,
     ChangePassword(NewPassword),
@@ -123,6 +130,16 @@ impl std::fmt::Debug for NewPassword {
     }
 }
 
+/// A change of the user's second factor.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FactorRequest {
+    /// Not needed to confirm the device.
+    pub password: Secret<String>,
+    /// A code of the present factor; empty if the user has none.
+    pub code: Secret<String>,
+    pub action: FactorChange,
+}
+
 /// Answer to a [`Question`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
@@ -132,6 +149,9 @@ pub enum Answer {
     /// In the server's order.
     Devices(Vec<DeviceInfo>),
     DeviceNames(Vec<(DeviceId, String)>),
+    Descendants(Vec<DeviceSummary>),
+    Security(Security),
+    FactorOffer(Box<FactorOffer>),
     IrcAccess(IrcAccess),
     WebUrls(Vec<String>),
     PushInfo(PushInfo),
@@ -194,6 +214,7 @@ pub(super) enum Routed {
     /// For the inbox: the user is no longer in this room, so nothing is missing.
     Left(ConversationId),
     Certificate(DeviceCertificate),
+    Security(Security),
 }
 
 #[derive(Clone, Debug)]
@@ -201,6 +222,7 @@ enum Requester {
     Handle(u64),
     Inbox,
     Device,
+    SecurityFeed,
 }
 
 #[derive(Clone, Debug)]
@@ -267,6 +289,10 @@ impl Requests {
         if !all.any(|(_, asked)| asks(asked)) {
             self.waiting.push_back((0, OpenQuestion::new(Requester::Device, Question::Certify)));
         }
+    }
+
+    pub(super) fn refresh_security(&mut self) {
+        self.waiting.push_back((0, OpenQuestion::new(Requester::SecurityFeed, Question::Security)));
     }
 
     /// Drops the question with this handle. If it is a running search, returns the frame that stops
@@ -376,6 +402,9 @@ impl Requests {
             }
             Reply::Devices { request, devices } => (request, Answer::Devices(devices)),
             Reply::DeviceNames { request, devices } => (request, Answer::DeviceNames(devices)),
+            Reply::Descendants { request, devices } => (request, Answer::Descendants(devices)),
+            Reply::Security(security) => (security.request, Answer::Security(security)),
+            Reply::FactorOffer(offer) => (offer.request, Answer::FactorOffer(offer)),
             Reply::IrcAccess { request, access } => (request, Answer::IrcAccess(access)),
             Reply::IrcServers { request, servers, unknown } => {
                 (request, Answer::IrcServers { servers, unknown })
@@ -402,8 +431,8 @@ impl Requests {
             }
             Reply::History { request, to, runs, .. } => return self.page(request, to, runs),
             Reply::Matches(matches) => return self.matches(now, matches),
-            Reply::RequestRefused { request, refusal, .. } => {
-                return self.refused(now, request, refusal);
+            Reply::RequestRefused { request, refusal, text } => {
+                return self.refused(now, request, refusal, text);
             }
             _ => return None,
         };
@@ -411,7 +440,13 @@ impl Requests {
         reply(asked.requester, Ok(answer))
     }
 
-    fn refused(&mut self, now: u64, request: u32, refusal: Refusal) -> Option<Routed> {
+    fn refused(
+        &mut self,
+        now: u64,
+        request: u32,
+        refusal: Refusal,
+        text: String,
+    ) -> Option<Routed> {
         let (_, mut asked) = self.in_flight.remove(&request)?;
         if let (Requester::Inbox, &Question::History { conversation, .. }) =
             (&asked.requester, &asked.question)
@@ -427,7 +462,7 @@ impl Requests {
         if refusal == Refusal::HistoryUnavailable && asked.retries > 0 && !asked.is_search() {
             asked.retries -= 1;
         } else if !refusal.is_temporary() && refusal != Refusal::SearchBusy {
-            return reply(asked.requester, Err(ClientError::Refused(refusal)));
+            return reply(asked.requester, Err(ClientError::refused(refusal, text)));
         }
         self.waiting.push_back((now + RETRY_DELAY_MS, asked));
         None
@@ -475,9 +510,10 @@ impl Requests {
 }
 
 fn reply(requester: Requester, result: Result<Answer, ClientError>) -> Option<Routed> {
-    match requester {
-        Requester::Handle(handle) => Some(Routed::Program(handle, result)),
-        Requester::Inbox | Requester::Device => None,
+    match (requester, result) {
+        (Requester::Handle(handle), result) => Some(Routed::Program(handle, result)),
+        (Requester::SecurityFeed, Ok(Answer::Security(state))) => Some(Routed::Security(state)),
+        (Requester::Inbox | Requester::Device | Requester::SecurityFeed, _) => None,
     }
 }
 
@@ -504,6 +540,16 @@ fn frame(request: u32, question: &Question) -> Request {
         Question::Devices => Request::Devices { request },
         Question::Certify => Request::Certify { request },
         &Question::Revoke(device) => Request::Revoke { request, device, with_descendants: false },
+        &Question::RevokeWithDescendants(device) => {
+            Request::Revoke { request, device, with_descendants: true }
+        }
+        &Question::Descendants(device) => Request::Descendants { request, device },
+        Question::Security => Request::Security { request },
+        Question::NewFactor => Request::NewFactor { request },
+        Question::ChangeFactor(change) => {
+            let FactorRequest { password, code, action } = change.clone();
+            Request::ChangeFactor(ChangeFactor { request, password, code, action })
+        }
         Question::ChangePassword(p) => Request::ChangePassword(ChangePassword {
             request,
             old: p.old.clone(),

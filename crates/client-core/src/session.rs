@@ -19,7 +19,7 @@ use super::marks::Marks;
 use super::presence::PresenceTracker;
 use super::requests::Requests;
 use super::sends::{PendingSends, as_shown};
-use super::{Account, ClientError, ClientEvent, Outgoing, Via};
+use super::{Account, ClientError, ClientEvent, LoginFactor, Outgoing, Via};
 use crate::feeds::FeedTracker;
 use crate::files::Route;
 use bytes::Bytes;
@@ -31,7 +31,8 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
-    Challenge, ClusterState, Cursor, OutcomeRun, Reply, Request, ServerAddress, ServerFeatures,
+    Challenge, ClusterState, Cursor, FactorOffer, OutcomeRun, Reply, Request, ServerAddress,
+    ServerFeatures,
 };
 use std::collections::{BTreeMap, VecDeque};
 
@@ -99,6 +100,10 @@ pub struct Session {
     name_was_taken: bool,
     /// Send the password without normalizing it: an older server may have hashed it that way.
     password_as_given: bool,
+    /// The second factor of the next login with the password.
+    factor: LoginFactor,
+    /// The offer that precedes the refusal of a user who must enrol.
+    offer: Option<Box<FactorOffer>>,
     /// Set once live. The cluster cannot change after that.
     was_live: bool,
     sends: PendingSends,
@@ -160,6 +165,8 @@ impl Session {
             redirects: 0,
             name_was_taken: false,
             password_as_given: false,
+            factor: LoginFactor::default(),
+            offer: None,
             was_live: false,
             cancelled_uploads: Vec::new(),
             holds: false,
@@ -199,6 +206,18 @@ impl Session {
     /// Suggests this name for the device at the login.
     pub(super) fn naming_device(mut self, name: Option<String>) -> Self {
         self.feeds.device_name = name;
+        self
+    }
+
+    /// See [`crate::StartOptions::factor`].
+    pub fn with_factor(mut self, factor: LoginFactor) -> Self {
+        self.factor = factor;
+        self
+    }
+
+    /// See [`crate::StartOptions::watch_security`].
+    pub(super) const fn watching_security(mut self, watches: bool) -> Self {
+        self.feeds.wants_security = watches;
         self
     }
 

@@ -8,6 +8,7 @@ use crate::config::{ClientConfig, StartOptions};
 use crate::convert::Convert;
 use crate::error::ClientError;
 use crate::event::ClientEvent;
+use crate::factor::FactorError;
 use crate::shared::{ConversationId, DeviceId};
 use crate::update::Update;
 use crate::watched::Watched;
@@ -89,6 +90,14 @@ impl Client {
     #[must_use]
     pub fn is_read_only(&self) -> bool {
         self.inner.is_read_only()
+    }
+
+    /// After [`Connection::Failed`](crate::Connection::Failed): why the login failed, if the reason
+    /// is the second factor. The event has it only as the text of a [`ClientError::State`]. To try
+    /// again, start a new client with a [code](StartOptions::code).
+    #[must_use]
+    pub fn factor_error(&self) -> Option<FactorError> {
+        *self.watched.factor_error.lock()
     }
 
     /// The ID of this device.

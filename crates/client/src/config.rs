@@ -74,6 +74,7 @@ pub struct StartOptions {
     presence: PresenceSettings,
     device_name: Option<String>,
     reads_in_outage: bool,
+    factor: inner::LoginFactor,
 }
 
 impl StartOptions {
@@ -123,6 +124,15 @@ impl StartOptions {
         self
     }
 
+    /// A code from the user's authenticator app, or a recovery code. A user with a second factor
+    /// needs one to log in with the password, so once for each device. The client uses it for one
+    /// login only. See also [`Client::factor_error`](crate::Client::factor_error).
+    #[must_use]
+    pub fn code(mut self, code: impl Into<String>) -> Self {
+        self.factor = inner::LoginFactor::code(code);
+        self
+    }
+
     /// The presence settings, until [`Client::set_presence`](crate::Client::set_presence) changes
     /// them. By default the client neither shares nor receives presence.
     #[must_use]
@@ -145,6 +155,7 @@ impl Convert<inner::StartOptions> for StartOptions {
     fn convert(self) -> inner::StartOptions {
         let mut options = inner::StartOptions::new()
             .presence(self.presence.convert())
+            .factor(self.factor)
             .read_in_outage(self.reads_in_outage);
         if let Some(reader) = self.reader {
             options = options.own_position(reader);

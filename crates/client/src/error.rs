@@ -69,7 +69,8 @@ pub enum ClientError {
         /// Name of the home cluster.
         home: String,
     },
-    /// The state directory cannot be used.
+    /// The state directory cannot be used, or the error is newer than this enum, such as a
+    /// [`FactorError`](crate::FactorError).
     State(String),
     Closed,
     /// No answer in time; the outcome is unknown.

@@ -73,6 +73,7 @@ mod conversations;
 mod convert;
 mod error;
 mod event;
+mod factor;
 mod files;
 mod messages;
 mod refusal;
@@ -95,6 +96,7 @@ pub use config::{Account, ClientConfig, Finding, StartOptions};
 pub use conversations::{ConversationInfo, Details, Kind, MarkEntry, Member, Pin, UnreadMark};
 pub use error::ClientError;
 pub use event::{ClientEvent, Connection, Outgoing, Via};
+pub use factor::FactorError;
 pub use files::{Download, FileError, FileInfo, FileLine, FileRefusal, NewFile, safe_name};
 pub use jiff::tz::TimeZone;
 pub use messages::{

@@ -2,6 +2,7 @@
 
 use crate::conversations::Details;
 use crate::convert::Convert;
+use crate::factor::FactorError;
 use crate::shared::{ConversationId, UserId};
 use crate::users::{Person, Presence};
 use parking_lot::Mutex;
@@ -18,6 +19,7 @@ pub(crate) struct Watched {
     pub details: watch::Sender<Option<BTreeMap<ConversationId, Details>>>,
     pub people: watch::Sender<BTreeMap<UserId, Person>>,
     pub presence: watch::Sender<Presence>,
+    pub factor_error: Mutex<Option<FactorError>>,
     pub warnings: Mutex<Vec<String>>,
 }
 
@@ -28,6 +30,9 @@ impl Watched {
             inner::ClientEvent::People(update) => self.on_people(update.clone()),
             inner::ClientEvent::Presence(presence) => {
                 self.presence.send_replace(presence.clone().convert());
+            }
+            inner::ClientEvent::Connection(inner::Connection::Failed(error)) => {
+                *self.factor_error.lock() = FactorError::of(error);
             }
             inner::ClientEvent::Warning(text) => {
                 let mut warnings = self.warnings.lock();

@@ -53,6 +53,10 @@ pub struct SetArgs {
     /// With --user: read the password or the bot's token from this file
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_PASSWORD_FILE")]
     pub password_file: Option<PathBuf>,
+    /// With --user: code of the second factor, for the first login on this machine
+    #[arg(long, value_name = "CODE", env = "RUSTCHAT_CODE", hide_env_values = true)]
+    #[arg(value_delimiter = ',', help_heading = CONNECTION)]
+    pub code: Vec<String>,
     /// With --user: directory for device data
     #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE", help_heading = CONNECTION)]
     pub state: Option<PathBuf>,
@@ -76,6 +80,7 @@ impl SetArgs {
             server: self.call.admin.server.clone(),
             cluster: self.seek.cluster.clone(),
             password_file: self.password_file.clone(),
+            code: self.code.clone(),
             register: false,
             invite: None,
             link: None,

@@ -1,8 +1,9 @@
 //! The first login of `rustchat chat` on a machine: asks for the name and the password, offers to
 //! register a new name, and remembers the user.
 
-use super::account::try_log_in;
+use super::account::{log_in_once, login_failure, try_log_in};
 use super::connect::{LAST_USER, ask_password, last_user, password_command};
+use super::second_factor::SecondFactor;
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_cli_core::codes::PastedLink;
@@ -11,8 +12,7 @@ use rustchat_cli_core::console::prompt::{ask_again, ask_line, confirm};
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::device::Device;
-use rustchat_client_core::{ClientConfig, ClientError};
-use rustchat_wire::invitation::INVALID_LINK;
+use rustchat_client_core::{ClientConfig, ClientError, LoginFactor};
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -78,18 +78,29 @@ async fn without_mail_domain(typed: String) -> Result<String, Failure> {
 /// # Errors
 /// The user gives up, or the servers refuse permanently.
 pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Result<(), Failure> {
+    let mut factor = SecondFactor::new(args, &config.account.name);
     for _ in 0..ATTEMPTS {
         if config.account.password.is_none() {
             ask_password(args, &mut config.account).await?;
         }
-        let refusal = match timeout(LOGIN_TIMEOUT, enroll(config)).await {
-            Ok(Ok(())) if config.account.uses_link() => {
-                config.account.register = false;
-                return Ok(());
+        let refusal = match factor.log_in(async |input| attempt(config, input).await).await? {
+            Ok(Login::Done) => {
+                if config.account.uses_link() {
+                    config.account.register = false;
+                }
+                return if factor.has_enrolled() { wait_for_enter().await } else { Ok(()) };
             }
-            Ok(Ok(())) | Err(_) => return Ok(()),
-            Ok(Err(ClientError::Refused(refusal))) => refusal,
-            Ok(Err(why)) => return Err(why.into()),
+            Ok(Login::Waiting) => return Ok(()),
+            Err(ClientError::Refused(refusal)) => refusal,
+            Err(why) if why.refusal() == Some(Refusal::PasswordTooShort) => {
+                if password_command(args)?.is_some() {
+                    return Err(why.into());
+                }
+                warn(&why.to_string());
+                config.account.password = None;
+                continue;
+            }
+            Err(why) => return Err(login_failure(why, config)),
         };
         let name = config.account.name.clone();
         match refusal {
@@ -108,7 +119,7 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
                 config.account.invite = ask_line(question).await?;
                 continue;
             }
-            refusal => return Err(failure(ClientError::Refused(refusal), config)),
+            refusal => return Err(login_failure(ClientError::Refused(refusal), config)),
         }
         if password_command(args)?.is_some() {
             // No retry: the command would print the same password.
@@ -120,14 +131,10 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
     Err(Failure::text(Kind::Auth, "wrong name or password"))
 }
 
-/// Explains a failed login. Servers refuse a link with the code for invitations.
-pub(super) fn failure(error: ClientError, config: &ClientConfig) -> Failure {
-    match error {
-        ClientError::Refused(Refusal::InvitationInvalid) if config.account.uses_link() => {
-            Failure::text(Kind::Auth, INVALID_LINK)
-        }
-        other => other.into(),
-    }
+/// Lets the user read the terminal before the chat covers it.
+pub(super) async fn wait_for_enter() -> Result<(), Failure> {
+    ask_line("Press Enter to open the chat ".to_owned()).await?;
+    Ok(())
 }
 
 /// Rejects a reserved name with its own message: the servers would report it as taken.
@@ -163,16 +170,35 @@ async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> 
     Ok(true)
 }
 
+enum Login {
+    Done,
+    /// No server has answered in time. The chat opens and keeps retrying.
+    Waiting,
+}
+
+async fn attempt(config: &ClientConfig, factor: LoginFactor) -> Result<Login, ClientError> {
+    if factor != LoginFactor::default() {
+        // A code works for one device only, and expires too soon for the chat to retry with it.
+        log_in_once(config.clone(), factor).await?.close().await;
+        return Ok(Login::Done);
+    }
+    match timeout(LOGIN_TIMEOUT, log_in_with_spares(config)).await {
+        Ok(result) => result.map(|()| Login::Done),
+        Err(_) => Ok(Login::Waiting),
+    }
+}
+
 /// Logs in with the password, also with spare devices. A device serves one process at a time, and
 /// only the password can add one.
-async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
-    let mut clients = vec![try_log_in(config.clone()).await?];
+async fn log_in_with_spares(config: &ClientConfig) -> Result<(), ClientError> {
+    let mut clients = vec![try_log_in(config.clone(), LoginFactor::default()).await?];
     let mut spare = config.clone();
     spare.account.register = false;
     // Each client holds its device, so that the next one takes another.
     while clients.len() <= SPARE_DEVICES {
         // After a failure, a later process asks for the password.
-        let Ok(Ok(client)) = timeout(SPARE_LOGIN_TIMEOUT, try_log_in(spare.clone())).await else {
+        let login = try_log_in(spare.clone(), LoginFactor::default());
+        let Ok(Ok(client)) = timeout(SPARE_LOGIN_TIMEOUT, login).await else {
             break;
         };
         clients.push(client);

@@ -25,7 +25,7 @@ pub(super) fn chat_options(args: &ChatArgs) -> Result<ChatOptions, Failure> {
         let settings = own_settings(&args.connect).and_then(|own| read(&args, &own));
         settings.map_err(|errors| errors.iter().map(short).collect::<Vec<_>>().join("; "))
     };
-    Ok(ChatOptions { settings, reload: Some(Arc::new(again)), plain })
+    Ok(ChatOptions { settings, reload: Some(Arc::new(again)), plain, offers_factor_setup: true })
 }
 
 fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError>> {

@@ -1,14 +1,17 @@
 //! `rustchat chat` with its terminal interface: log file, first login, and what is printed after
 //! the interface closes.
 
+use super::account::{factor, login_failure};
 use super::args::ChatArgs;
 use super::connect::{ask_about, ask_which, client_config, own_settings, state_dir, user_name};
+use super::enrolment::Reader;
 use super::first_login::{self, why_a_password};
 use super::options::chat_options;
 use crate::telemetry;
 use rustchat_chat::refusal::Refusal;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
+use rustchat_cli_core::runtime::interruptible;
 use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::device::Device;
 use rustchat_client_core::{ClientConfig, ClientError};
@@ -36,7 +39,7 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     // Kept until the end, since dropping it flushes the log file.
     let _log = telemetry::to_file(&state_dir(&connect)?, "chat");
     let name = config.account.name.clone();
-    show(&connect, config, options).await.inspect_err(|_| print_stranded(&connect, &name))
+    show(connect.clone(), config, options).await.inspect_err(|_| print_stranded(&connect, &name))
 }
 
 /// Reports the messages that stay in the outbox after a failure, such as a rejected login.
@@ -47,8 +50,8 @@ fn print_stranded(args: &ConnectArgs, name: &str) {
     }
 }
 
-/// Runs the chat. Asks for a password if the device turns out to need one.
-async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions) -> Outcome {
+/// Runs the chat. Asks for a password and a code if the device turns out to need them.
+async fn show(mut args: ConnectArgs, mut config: ClientConfig, options: ChatOptions) -> Outcome {
     loop {
         let ended = Box::pin(chat::run(config.clone(), options.clone())).await;
         match ended.map_err(|why| Failure::new(Kind::Io, why))? {
@@ -56,7 +59,7 @@ async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions
                 let name = &config.account.name;
                 print_unsent(&unsent, name);
                 first_login::remember(
-                    &state_dir(args)?,
+                    &state_dir(&args)?,
                     args.user.as_deref().unwrap_or(name),
                     name,
                 );
@@ -64,7 +67,16 @@ async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions
             }
             Ended::Failed(ClientError::PasswordNeeded) if config.account.password.is_none() => {
                 warn(&why_a_password(&config));
-                Box::pin(first_login::log_in(args, &mut config)).await?;
+                log_in(&mut args, &mut config).await?;
+            }
+            Ended::Failed(why) if why.wants_code() => log_in(&mut args, &mut config).await?,
+            Ended::FactorSetup => {
+                // A link that the chat has used must not be tried again.
+                config.account.register = false;
+                if let Err(why) = Box::pin(set_up_factor(&args, config.clone())).await {
+                    warn(&why.to_string());
+                }
+                first_login::wait_for_enter().await?;
             }
             Ended::Failed(ClientError::NewCluster { server, key }) => {
                 ask_about(&mut config.finding, &server, key).await?;
@@ -75,9 +87,25 @@ async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions
                 let text = "wrong name or password. New here? Add --register";
                 return Err(Failure::text(Kind::Auth, text));
             }
-            Ended::Failed(why) => return Err(first_login::failure(why, &config)),
+            Ended::Failed(why) => return Err(login_failure(why, &config)),
         }
     }
+}
+
+async fn log_in(args: &mut ConnectArgs, config: &mut ClientConfig) -> Result<(), Failure> {
+    Box::pin(first_login::log_in(args, config)).await?;
+    // At a later login they would be wrong guesses.
+    args.code.clear();
+    Ok(())
+}
+
+/// Runs `factor setup` for `/factor`.
+async fn set_up_factor(args: &ConnectArgs, mut config: ClientConfig) -> Outcome {
+    warn("the chat is closed until you are done; Ctrl+C cancels");
+    let args = ConnectArgs { code: Vec::new(), ..args.clone() };
+    // A password that was typed earlier does not prove who is at the keyboard now.
+    config.account.password = client_config(&args)?.account.password;
+    interruptible(factor::set_up(&args, config, Reader::Text)).await
 }
 
 /// Lists the messages that are still unsent and stay on this machine.

@@ -1,9 +1,11 @@
 //! Shared by the commands for chat users: logging in, and receiving events.
 
+use super::account::login_failure;
 use super::args::ChatArgs;
 use super::connect::{ask_password, ask_which, client_config};
 use super::first_login;
 use super::login_notice::LoginNotice;
+use super::second_factor::SecondFactor;
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
@@ -106,8 +108,12 @@ impl ScriptClient {
         let config = tokio::task::spawn_blocking(move || client_config(&own));
         let mut config = config.await.map_err(io::Error::other)??;
         ask_which(&mut config).await?;
+        let mut factor = SecondFactor::new(connect, &config.account.name);
         loop {
-            match Self::log_in(offline, &config, options, started).await {
+            let attempt = async |input| {
+                Self::log_in(offline, &config, &options.clone().factor(input), started).await
+            };
+            match factor.log_in(attempt).await? {
                 Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
                     warn(&first_login::why_a_password(&config));
                     ask_password(connect, &mut config.account).await?;
@@ -120,7 +126,7 @@ impl ScriptClient {
                     );
                     return Err(Failure::text(Kind::Auth, text));
                 }
-                other => return other.map_err(|why| first_login::failure(why, &config)),
+                other => return other.map_err(|why| login_failure(why, &config)),
             }
         }
     }
@@ -297,6 +303,11 @@ impl ScriptClient {
         match event {
             ClientEvent::Conversation(info) => {
                 self.conversations.insert(info.id, info.clone());
+            }
+            ClientEvent::Connection(Connection::Failed(why)) if why.wants_code() => {
+                let hint = ". This device was logged out: run the command again, with --code or at \
+                            a terminal. Its unsent messages are sent then";
+                return Err(Failure::from(why.clone()).with_hint(hint));
             }
             ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
             ClientEvent::Connection(connection) => self.on_connection(connection),

@@ -110,7 +110,16 @@ fn chat(shell: &mut Shell) {
     let devices = json(shell, other)["devices"].take();
     let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();
     shell.set("3f9c", own["id"].as_str().unwrap());
+    second_factor(shell);
     shell.run("devices add, devices rename, devices revoke, passwd, logout, keys forget");
+}
+
+fn second_factor(shell: &mut Shell) {
+    let setup = format!("{} --json", shell.lines("factor setup")[0]);
+    let mut app = crate::factor_terminal::set_up(shell.sh(&setup), false);
+    shell.variables.insert("RUSTCHAT_CODE", app.recovery_code());
+    shell.run("factor show, factor confirm, factor remove");
+    shell.variables.remove("RUSTCHAT_CODE");
 }
 
 fn rooms_and_limits(shell: &mut Shell) {

@@ -44,7 +44,7 @@ impl Shell {
         examples(command).into_iter().map(|line| self.values.iter().fold(line, fill)).collect()
     }
 
-    fn sh(&self, line: &str) -> Command {
+    pub(super) fn sh(&self, line: &str) -> Command {
         let mut sh = program_at(Path::new("sh"), &self.home);
         sh.args(["-c", line]).envs(&self.variables).stdin(Stdio::null());
         sh

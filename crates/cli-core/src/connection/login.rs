@@ -2,8 +2,9 @@
 
 use super::error::Error;
 use super::session::Session;
+use super::signers::Signer;
 use crate::config;
-use crate::console::prompt::{ask, can_ask, confirm, password_from};
+use crate::console::prompt::{ask, can_ask, confirm, has_terminal, password_from};
 use crate::outcome::{Failure, Kind};
 use crate::shared_args::AdminArgs;
 use rustchat_chat::refusal::Refusal;
@@ -15,7 +16,6 @@ use rustchat_net::dns as names;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
 use rustchat_wire::message::{Credentials, Request, Welcome};
-use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::sync::OnceLock;
 use tokio::sync::Mutex;
@@ -31,6 +31,8 @@ pub struct OperatorLogin {
 struct LoginCache {
     key: Option<Fingerprint>,
     password: Option<String>,
+    /// The devices that may sign the login, in the order in which to try them.
+    signers: Vec<Signer>,
     idle: Option<Session>,
 }
 
@@ -52,7 +54,8 @@ pub(crate) async fn prepare(
             let password = args.operator_password_file.as_deref().map(password_from).transpose()?;
             // Other users of a server's machine may not read its keys.
             let key = target.security().ok().and_then(|security| security.expected);
-            let cache = Mutex::new(LoginCache { key, password, idle: None });
+            let signers = state_dir().map(|state| Signer::all(&state, name)).unwrap_or_default();
+            let cache = Mutex::new(LoginCache { key, password, signers, idle: None });
             LOGIN.get_or_init(|| OperatorLogin { name: name.to_owned(), cache })
         }
     };
@@ -82,12 +85,15 @@ impl OperatorLogin {
             None => self.ask_password().await.map_err(Error::Login)?,
         };
         cache.password = Some(password.clone());
-        let mut connection = self.log_in(address, cache.key, prepared(&password)).await;
+        let mut connection = self.log_in(address, &mut cache, prepared(&password)).await;
         // Version 0.1.0 hashed passwords without normalizing them.
         if matches!(connection, Err(LoginError::Refused(Refusal::BadCredentials, _)))
             && prepared(&password) != password
         {
-            connection = self.log_in(address, cache.key, password).await;
+            connection = self.log_in(address, &mut cache, password).await;
+        }
+        if let Err(LoginError::Refused(Refusal::DeviceUnconfirmed, _)) = connection {
+            return Err(Error::Login(self.no_confirmed_device()));
         }
         Ok(Session::new(connection.map_err(failed)?, address))
     }
@@ -97,19 +103,50 @@ impl OperatorLogin {
         session.keep_in(&mut self.cache.lock().await.idle);
     }
 
+    /// Tries each of this machine's devices, since only the servers know which has given a code.
     async fn log_in(
         &self,
         address: &str,
-        key: Option<Fingerprint>,
+        cache: &mut LoginCache,
         password: String,
     ) -> Result<Connection, LoginError> {
-        let credentials = Credentials { name: self.name.clone(), password, ..Default::default() };
-        let greeted = Greeted::connect(address, Security::of(key)).await?;
-        greeted.log_in(&Request::Login(credentials)).await
+        loop {
+            let greeted = Greeted::connect(address, Security::of(cache.key)).await?;
+            cache.signers.retain(|signer| signer.belongs_to(&greeted.welcome));
+            let signature = cache.signers.first().map(|signer| signer.sign(&greeted.welcome));
+            let credentials = Credentials {
+                name: self.name.clone(),
+                password: password.clone(),
+                factor: signature.unwrap_or_default(),
+                ..Credentials::default()
+            };
+            match greeted.log_in(&Request::Login(credentials)).await {
+                Err(LoginError::Refused(Refusal::DeviceUnconfirmed, _))
+                    if cache.signers.len() > 1 =>
+                {
+                    cache.signers.remove(0);
+                }
+                Ok(connection) => {
+                    cache.signers.iter().take(1).for_each(Signer::prefer);
+                    return Ok(connection);
+                }
+                Err(other) => return Err(other),
+            }
+        }
+    }
+
+    fn no_confirmed_device(&self) -> Failure {
+        let name = printable(&self.name);
+        let text = format!(
+            "{name} has a second factor, and no device of {name} on this machine has given a code: \
+             run `rustchat factor confirm --user {name}` here once. If you use another state \
+             directory, name it in RUSTCHAT_STATE"
+        );
+        Failure::text(Kind::Auth, text)
     }
 
     async fn ask_password(&self) -> Result<String, Failure> {
-        if !(io::stdin().is_terminal() || io::stderr().is_terminal()) {
+        if !has_terminal() {
             let text = "a password is needed: use --operator-password-file, or a terminal";
             return Err(Failure::text(Kind::Auth, text));
         }
@@ -128,12 +165,16 @@ fn error_of(address: &str, error: LoginError) -> Error {
     Error::Login(Failure::text(kind, printable(&format!("{address}: {error}"))))
 }
 
+/// The directory in which this user's chat keeps its devices and the keys of known clusters.
+fn state_dir() -> Option<PathBuf> {
+    let named = std::env::var_os("RUSTCHAT_STATE").filter(|dir| !dir.is_empty());
+    named.map(PathBuf::from).or_else(|| config::dirs::state().ok())
+}
+
 /// Accepts the key that this user's chat has pinned for the cluster. Asks the user to confirm a new
 /// key, and pins it.
 async fn check_key(address: &str, welcome: &Welcome, key: Fingerprint) -> Result<(), Failure> {
-    let state = std::env::var_os("RUSTCHAT_STATE").filter(|dir| !dir.is_empty());
-    let state = state.map(PathBuf::from).or_else(|| config::dirs::state().ok());
-    let mut pins = Pins::load(state.as_deref())?;
+    let mut pins = Pins::load(state_dir().as_deref())?;
     if pins.of(welcome.cluster) == Some(key) {
         return Ok(());
     }

@@ -9,6 +9,7 @@ mod login;
 pub mod own_server;
 pub mod selection;
 mod session;
+mod signers;
 mod split_brain;
 pub mod ssh;
 mod ssh_command;

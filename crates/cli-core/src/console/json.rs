@@ -29,8 +29,13 @@ pub fn print_json(document: impl Serialize) -> Outcome {
     Ok(End::Done)
 }
 
+/// An object on one line.
+pub fn json_line(document: impl Serialize) -> io::Result<String> {
+    Ok(printable_json(&versioned(document)?.to_string()).into_owned())
+}
+
 pub fn print_json_line(document: impl Serialize) -> Outcome {
-    print_lines(&printable_json(&versioned(document)?.to_string()))?;
+    print_lines(&json_line(document)?)?;
     Ok(End::Done)
 }
 

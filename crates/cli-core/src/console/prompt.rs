@@ -26,7 +26,7 @@ pub async fn ask_line(question: String) -> io::Result<Option<String>> {
 /// Asks for a password on the terminal.
 pub async fn ask(question: String) -> Result<String, Failure> {
     // Standard input may carry the messages to send, so read from the terminal directly.
-    if !(io::stdin().is_terminal() || io::stderr().is_terminal()) {
+    if !has_terminal() {
         let text = "a password is needed: use --password-file, or a terminal";
         return Err(Failure::text(Kind::Auth, text));
     }
@@ -112,6 +112,11 @@ pub async fn confirm_by_typing(word: &str, purpose: &str) -> Result<(), Failure>
         Some(typed) if typed == word => Ok(()),
         _ => Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed")),
     }
+}
+
+/// Whether [`ask`] can read a secret, even if standard input or error is redirected.
+pub fn has_terminal() -> bool {
+    io::stdin().is_terminal() || io::stderr().is_terminal()
 }
 
 /// Whether a person can see a question and answer it.

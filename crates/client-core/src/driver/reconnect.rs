@@ -3,18 +3,20 @@
 use super::Driver;
 use super::found::no_leader;
 use crate::connecting::LinkState;
+use crate::device::LocalDevice;
 use crate::outbox::RoomOutcome;
 use crate::server_finder::{FoundServer, address};
 use crate::{ClientError, ClientEvent, Connection};
 use rustchat_chat::messages::Run;
-use rustchat_wire::message::ClusterState;
+use rustchat_wire::message::{ClusterState, Security};
 use std::time::Duration;
 use tokio::time::Instant;
 
 impl<E> Driver<E> {
     /// Passes on an event, and acts on those that concern the client itself.
-    pub(super) fn on_event(&mut self, event: ClientEvent) {
-        match &event {
+    pub(super) fn on_event(&mut self, mut event: ClientEvent) {
+        match &mut event {
+            ClientEvent::Security(security) => self.omit_local_devices(security),
             ClientEvent::Cluster(state) => return self.on_cluster(*state),
             ClientEvent::Connection(Connection::Ready { .. }) => self.on_ready(),
             ClientEvent::Messages(run) if self.session.has_sent(run) => self.on_own_messages(run),
@@ -27,6 +29,18 @@ impl<E> Driver<E> {
             _ => {}
         }
         self.events.push(event);
+    }
+
+    /// One machine has a device for each window, and those are no news to its user.
+    fn omit_local_devices(&self, security: &mut Security) {
+        let Some(state) = &self.state_dir else { return };
+        if security.new_devices.is_empty() {
+            return;
+        }
+        let local = LocalDevice::all(state, self.session.user_name());
+        security.new_devices.retain(|new| {
+            !local.iter().any(|own| own.id == new.id && own.has_logged_in_at(new.added_at_ms))
+        });
     }
 
     /// A message for a room of another cluster comes back once that cluster has appended it.

@@ -11,7 +11,8 @@ use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
-    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, Reply, RoomInfo, Unplaced,
+    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, Reply, RoomInfo, Security, ServerFeatures,
+    Unplaced,
 };
 
 impl Session {
@@ -69,8 +70,14 @@ impl Session {
                     self.event(ClientEvent::People(update));
                 }
             }
+            Reply::Security(security @ Security { request: 0, .. }) => self.on_security(security),
             answer => self.on_answer(now, answer),
         }
+    }
+
+    fn on_security(&mut self, security: Security) {
+        self.feeds.has_security = true;
+        self.event(ClientEvent::Security(Security { request: 0, ..security }));
     }
 
     fn on_skipped(&mut self, now: u64, id: ConversationId, to: Seq, unplaced: Option<Unplaced>) {
@@ -112,6 +119,10 @@ impl Session {
         self.event(ClientEvent::Details(details));
         if let Some(update) = self.feeds.people_at_login() {
             self.event(ClientEvent::People(update));
+        }
+        // The server does not push the default state, which may have to replace an earlier one.
+        if self.feeds.has_security && self.features.contains(ServerFeatures::SECOND_FACTOR) {
+            self.requests.refresh_security();
         }
         self.inbox.ready(now);
         self.marks.ready();
@@ -341,6 +352,7 @@ impl Session {
                 self.on_runs(now, runs);
                 self.inbox.fetched(now, id, self.inbox.next(id) != before);
             }
+            Some(Routed::Security(security)) => self.on_security(security),
             Some(Routed::Left(id)) => self.on_not_member(id),
             Some(Routed::Certificate(certificate)) => {
                 self.out.push_back(Output::SaveCertificate(certificate))

@@ -1,8 +1,8 @@
 //! Session from the hello to the login: identifies the cluster and authenticates the client.
 
 use super::{ClusterDescription, Output, Phase, Session};
-use crate::ClientError;
 use crate::key::DeviceKey;
+use crate::{ClientError, LoginFactor};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::users::password::prepared;
@@ -45,10 +45,12 @@ impl Session {
             | ClientFeatures::DETAILS
             | ClientFeatures::PUSH
             | ClientFeatures::MUST_PAGE
+            | ClientFeatures::SECOND_FACTOR
             | self.presence.features();
         features.set(ClientFeatures::INVITATIONS, self.reads_invitations);
         features.set(ClientFeatures::NEWEST_FIRST, self.is_newest_first);
         features.set(ClientFeatures::PUBLIC_ROOMS, self.reads_public_rooms);
+        features.set(ClientFeatures::SECURITY_FEED, self.feeds.wants_security);
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {
             min: wire::VERSION,
@@ -173,7 +175,7 @@ impl Session {
                 Some(invite) if account.register => invite.clone(),
                 _ => String::new(),
             },
-            ..Credentials::default()
+            factor: self.factor.input(),
         };
         // A device that has stayed logged in after a reset must still use the link.
         let token = if account.uses_link() { None } else { self.identity.token.as_ref() };
@@ -204,6 +206,8 @@ impl Session {
         match message {
             Reply::Authenticated { user, token, .. } => {
                 self.user = user;
+                // By the next login with the password, the code would be a wrong guess.
+                self.factor = LoginFactor::default();
                 if self.identity.account.uses_link() {
                     self.identity.account.register = false;
                 }
@@ -218,6 +222,7 @@ impl Session {
                     self.out.push_back(Output::Send(self.resume()));
                 }
             }
+            Reply::FactorOffer(offer) => self.offer = Some(offer),
             Reply::SessionRefused { refusal, .. } if self.is_read_only => {
                 self.on_unreadable(refusal)
             }
@@ -265,7 +270,11 @@ impl Session {
                 self.fail(ClientError::Refused(Refusal::NameTaken));
             }
             Refusal::Overloaded => self.close(None, text),
-            _ => self.fail(ClientError::Refused(refusal)),
+            Refusal::EnrolmentNeeded => {
+                let offer = self.offer.take().map(ClientError::EnrolmentNeeded);
+                self.fail(offer.unwrap_or_else(|| ClientError::refused(refusal, text)));
+            }
+            _ => self.fail(ClientError::refused(refusal, text)),
         }
     }
 

@@ -58,7 +58,7 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
 }
 
 /// Connects a session and answers its hello. Returns the credentials that it sends.
-fn login_frames(session: &mut Session) -> Vec<Request> {
+pub(super) fn login_frames(session: &mut Session) -> Vec<Request> {
     session.on_connected(0, "there:1".into(), false);
     assert!(matches!(sent(session).as_slice(), [Request::Hello(_)]));
     session.on_reply(1, Reply::Welcome(welcome()));

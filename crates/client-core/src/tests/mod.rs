@@ -3,6 +3,7 @@
 mod delays;
 mod devices;
 mod driver;
+mod factor;
 mod files;
 mod frames;
 mod invitations;

@@ -90,6 +90,8 @@ pub(crate) enum NotificationKind {
     Urgent,
     /// Nobody has acknowledged an urgent message of the user.
     Unanswered,
+    /// A new device, wrong codes, or a missing second factor.
+    Security,
 }
 
 /// An operation of the search.

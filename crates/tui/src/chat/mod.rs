@@ -53,6 +53,8 @@ pub struct ChatOptions {
     pub reload: Option<Reload>,
     /// Write one line for each event, without moving the cursor.
     pub plain: bool,
+    /// The caller handles [`Ended::FactorSetup`].
+    pub offers_factor_setup: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,6 +65,8 @@ pub enum Ended {
         /// comes back.
         unsent: Vec<(u64, String)>,
     },
+    /// The user wants to set up a second factor, and then to return to the chat.
+    FactorSetup,
     /// The client failed permanently.
     Failed(ClientError),
 }
@@ -101,7 +105,7 @@ impl Chat {
         config: ClientConfig,
         options: ChatOptions,
     ) -> anyhow::Result<Result<Self, ClientError>> {
-        let ChatOptions { settings, reload, plain } = options;
+        let ChatOptions { settings, reload, plain, offers_factor_setup } = options;
         let theme = Theme::choose(settings.theme.as_deref(), display::variable)?;
         let name = config.account.name.clone();
         let dir = config.state_dir.as_ref().map(|state| state.join(&name));
@@ -121,6 +125,7 @@ impl Chat {
             .report_delays(true)
             .report_details(true)
             .report_waiting(true)
+            .watch_security(true)
             .confirm_after(CONFIRM_AFTER)
             .device_name(rustchat_net::dns::host_name());
         let (client, events) = match Client::start_with(config, &start) {
@@ -130,6 +135,7 @@ impl Chat {
         client.watch_people();
         let mut model = Model::new(name, TimeZone::system(), (80, 24), now_ms());
         model.network.is_new_device = client.is_new_device();
+        model.terminal.offers_factor_setup = offers_factor_setup;
         model.restore(memory);
         model.use_settings(settings);
         Ok(Ok(Self { client, events, model, theme, file, dir, reload, plain }))
@@ -164,6 +170,7 @@ impl Chat {
         }
         Ok(match failed? {
             Some(error) => Ended::Failed(error),
+            None if model.terminal.wants_factor_setup => Ended::FactorSetup,
             None => {
                 let named = unsent.into_iter().map(|(to, count)| {
                     let key = model.chat_for(&to);

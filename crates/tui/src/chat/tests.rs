@@ -32,6 +32,7 @@ mod rooms;
 mod screens;
 mod scripts;
 mod search;
+mod security;
 mod seeds;
 mod seen_mentions;
 mod settings;

@@ -1,4 +1,4 @@
-//! Arguments of `devices`, `irc`, `logout`, `ntfy` and `passwd`.
+//! Arguments of `devices`, `factor`, `irc`, `logout`, `ntfy` and `passwd`.
 
 use clap::{Args, Subcommand};
 use rustchat_chat::text::units::duration;
@@ -37,17 +37,45 @@ pub enum DevicesCommand {
         /// New device name
         name: String,
     },
-    /// Log out a device
+    /// Log out a device, and cancel the unused links and tokens that it has created
     Revoke {
         /// Device ID, or a prefix of it
         id: String,
+        /// Also revoke the devices and tokens that it has added, directly or through others
+        #[arg(long)]
+        with_descendants: bool,
     },
+}
+
+#[derive(Clone, Debug, Args)]
+#[command(mut_args(|arg| arg.global(true)))]
+pub struct FactorArgs {
+    #[command(flatten)]
+    pub connect: ConnectArgs,
+    /// Print JSON
+    #[arg(long)]
+    pub json: bool,
+    #[command(subcommand)]
+    pub command: Option<FactorCommand>,
+}
+
+#[derive(Clone, Copy, Debug, Subcommand)]
+pub enum FactorCommand {
+    /// Show whether you have a second factor, and how many recovery codes are left
+    Show,
+    /// Turn the second factor on with a QR code, or replace it and your recovery codes
+    Setup,
+    /// Turn the second factor off
+    Remove,
+    /// Give a code on this device, so that it can sign your operator logins
+    Confirm,
 }
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
 #[command(mut_arg("invite", |arg| arg.hide(true)))]
 #[command(mut_arg("password_file", |arg| arg.hide(true)))]
+#[command(mut_arg("code", |arg| arg.hide(true)))]
 pub struct LogoutArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
@@ -89,6 +117,9 @@ pub enum IrcCommand {
     Revoke {
         /// Name that you gave the client in `rustchat irc add`
         name: String,
+        /// Also revoke the devices and tokens that were added with this token
+        #[arg(long)]
+        with_descendants: bool,
         #[command(flatten)]
         args: IrcArgs,
     },

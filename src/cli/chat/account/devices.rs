@@ -1,73 +1,85 @@
 //! `rustchat devices`: lists the devices of a user, or adds, renames or revokes one.
 
 use super::args::{DevicesArgs, DevicesCommand};
-use super::{log_in, revoke_device};
+use super::log_in_with;
+use super::revocation::{self, Descendants, Revocation, short};
 use crate::cli::chat::connect::client_config;
+use crate::cli::chat::second_factor::SecondFactor;
+use rustchat_admin_api::Answer;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
-use rustchat_cli_core::console::json::print_done;
+use rustchat_cli_core::console::json::{print, print_done};
 use rustchat_cli_core::console::output::{print_lines, warn};
 use rustchat_cli_core::outcome::{End, Failure, Outcome};
 use rustchat_client_core::{Client, ClientError};
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_wire::message::DeviceInfo;
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-
-/// Number of digits of a device ID that are shown.
-const SHORT_ID_DIGITS: usize = 12;
 
 /// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
 /// answers in time.
 pub(crate) async fn run(args: &DevicesArgs) -> Outcome {
-    let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
-    let result = execute(&client, args).await;
+    let config = client_config(&args.connect)?;
+    let mut factor = SecondFactor::new(&args.connect, &config.account.name);
+    let client = log_in_with(config, &args.connect, &mut factor).await?;
+    let result = execute(&client, &mut factor, args).await;
     client.close().await;
     result
 }
 
-async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
+async fn execute(client: &Client, factor: &mut SecondFactor, args: &DevicesArgs) -> Outcome {
     let all = client.devices().await?;
-    let text = match (&args.command, &args.revoke) {
-        (None | Some(DevicesCommand::List), None) => {
-            return show(&all, &names(client).await?, args.json);
-        }
-        (Some(DevicesCommand::Add), None) => return super::link::add(client, args.json).await,
+    match (&args.command, &args.revoke) {
+        (None | Some(DevicesCommand::List), None) => show(&all, &names(client).await?, args.json),
+        (Some(DevicesCommand::Add), None) => super::link::add(client, factor, args.json).await,
         (Some(DevicesCommand::Rename { id, name }), None) => {
             let device = choose(&all, id)?;
             let attribute = Attribute::DeviceName { device: device.id, name: name.clone() };
             client.set_attribute(attribute).await?;
-            format!("{} is renamed", short(device))
+            print_done(args.json, &format!("{} is renamed", short(device.id)))
         }
-        (Some(DevicesCommand::Revoke { id }), None) | (None, Some(id)) => {
-            let device = choose(&all, id)?;
-            let text = revoke(client, device).await?;
-            // The cluster does not know which devices share a machine, and names can be changed.
-            if all.iter().any(|other| other.id != device.id && !other.own && !other.revoked) {
-                warn(
-                    "other devices are still logged in, and one machine can have several; if it \
-                     is lost, run `rustchat passwd`",
-                );
-            }
-            text
+        (Some(DevicesCommand::Revoke { id, with_descendants }), None) => {
+            revoke(client, choose(&all, id)?, *with_descendants, args.json).await
         }
-        (Some(_), Some(_)) => return Err(Failure::usage("write `rustchat devices revoke ID`")),
-    };
-    print_done(args.json, &text)
+        (None, Some(id)) => revoke(client, choose(&all, id)?, false, args.json).await,
+        (Some(_), Some(_)) => Err(Failure::usage("write `rustchat devices revoke ID`")),
+    }
 }
 
-async fn revoke(client: &Client, device: &DeviceInfo) -> Result<String, Failure> {
+async fn revoke(
+    client: &Client,
+    device: &DeviceInfo,
+    with_descendants: bool,
+    as_json: bool,
+) -> Outcome {
+    #[derive(Serialize)]
+    struct Document {
+        #[serde(flatten)]
+        answer: Answer,
+        #[serde(flatten)]
+        revocation: Revocation,
+    }
     if device.own {
         return Err(Failure::usage("that is the device you are on: use `rustchat logout`"));
     }
-    if device.revoked {
-        return Ok(format!("{} is revoked already", short(device)));
+    let choice = Descendants::of(with_descendants, as_json);
+    let revocation = revocation::revoke(client, device.id, choice).await?;
+    // The cluster does not know which devices share a machine, and names can be changed.
+    let all = client.devices().await.unwrap_or_default();
+    if all.iter().any(|other| !other.own && !other.revoked) {
+        warn(
+            "other devices are still logged in, and one machine can have several; if it is lost, \
+             run `rustchat passwd`",
+        );
     }
-    revoke_device(client.clone(), device.id).await?;
-    Ok(format!("{} is revoked", short(device)))
+    let already = if device.revoked { " already" } else { "" };
+    let text = format!("{} is revoked{already}", short(device.id));
+    print(as_json, &Document { answer: Answer::done(&text), revocation }, &text)
 }
 
 /// Servers before 0.3.0 know no names.
@@ -91,10 +103,6 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
         }
         (Some(one), None) => Ok(one),
     }
-}
-
-fn short(device: &DeviceInfo) -> String {
-    device.id.to_string().chars().take(SHORT_ID_DIGITS).collect()
 }
 
 fn show(all: &[DeviceInfo], names: &BTreeMap<DeviceId, String>, as_json: bool) -> Outcome {
@@ -122,10 +130,16 @@ pub(super) fn table<'a>(
 ) -> String {
     let time = |title| Column::left(title, 26);
     let [fourth, fifth] = titles.map(Column::fit);
-    let columns = [Column::left("DEVICE", 14), time("ADDED"), time("LAST LOGIN"), fourth, fifth];
-    let rows = devices.map(|(device, cells)| {
+    let devices: Vec<_> = devices.collect();
+    // Without it, the table is that of earlier releases.
+    let has_origins = devices.iter().any(|(device, _)| device.added_by.is_some());
+    let origin = Column::fit(if has_origins { "ADDED BY" } else { "" });
+    let id = Column::left("DEVICE", 14);
+    let columns = [id, time("ADDED"), time("LAST LOGIN"), fourth, fifth, origin];
+    let rows = devices.into_iter().map(|(device, cells)| {
         let [fourth, fifth] = cells.map(|cell| printable(cell).into_owned());
-        [short(device), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth]
+        let origin = device.added_by.map(short).unwrap_or_default();
+        [short(device.id), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth, origin]
     });
     lay_out(columns, rows).join("\n")
 }
@@ -134,6 +148,7 @@ pub(super) fn row(device: &DeviceInfo, name: &str) -> Value {
     let at = |ms: u64| if ms == 0 { Value::Null } else { rfc3339(ms).into() };
     json!({
         "added": at(device.added_at_ms),
+        "added_by": device.added_by.map(|id| id.to_string()),
         "id": device.id.to_string(),
         "last_login": at(device.seen_at_ms),
         "name": name,

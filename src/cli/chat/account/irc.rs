@@ -3,8 +3,10 @@
 use super::args::IrcCommand;
 use super::devices::{row, table};
 use super::irc_settings::{IrcSettings, fingerprint};
-use super::{log_in, revoke_device};
+use super::log_in_with;
+use super::revocation::{self, Descendants};
 use crate::cli::chat::connect::client_config;
+use crate::cli::chat::second_factor::SecondFactor;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable_lines;
 use rustchat_chat::users::tokens::LABEL_BYTES;
@@ -27,11 +29,16 @@ pub(crate) async fn run(command: &IrcCommand) -> Outcome {
         command;
     let config = client_config(&args.connect)?;
     let user = config.account.name.clone();
-    let client = log_in(config, Some(&args.connect)).await?;
+    let mut factor = SecondFactor::new(&args.connect, &user);
+    let client = log_in_with(config, &args.connect, &mut factor).await?;
     let result = match command {
-        IrcCommand::Add { name, no_replay, .. } => add(&client, &user, name, *no_replay).await,
+        IrcCommand::Add { name, no_replay, .. } => {
+            add(&client, &mut factor, &user, name, *no_replay).await
+        }
         IrcCommand::List(_) => list(&client).await,
-        IrcCommand::Revoke { name, .. } => revoke(&client, name).await,
+        IrcCommand::Revoke { name, with_descendants, .. } => {
+            revoke(&client, name, Descendants::of(*with_descendants, args.json)).await
+        }
     };
     client.close().await;
     let IrcOutput { text, document } = result?;
@@ -41,6 +48,7 @@ pub(crate) async fn run(command: &IrcCommand) -> Outcome {
 
 async fn add(
     client: &Client,
+    factor: &mut SecondFactor,
     user: &str,
     name: &str,
     no_replay: bool,
@@ -65,9 +73,8 @@ async fn add(
     let token = DeviceToken::new(rand::random(), rand::random());
     let device = token.device;
     let token_hash = *blake3::hash(&token.secret).as_bytes();
-    let label = name.to_owned();
-    let code = Default::default();
-    client.add_token(NewToken { device, token_hash, label, no_replay, code }).await?;
+    let new = |code| NewToken { device, token_hash, label: name.to_owned(), no_replay, code };
+    factor.request(async |code| client.add_token(new(code)).await).await??;
     let settings = IrcSettings { first, servers: &servers, user, token: &token.text() };
     let hosts = if access.hosts.is_empty() { vec![first.host.clone()] } else { access.hosts };
     let entry = |server: &IrcServer| {
@@ -130,12 +137,13 @@ async fn list(client: &Client) -> Result<IrcOutput, Failure> {
     Ok(IrcOutput { text, document: json!({ "schema": 1, "tokens": rows }) })
 }
 
-async fn revoke(client: &Client, name: &str) -> Result<IrcOutput, Failure> {
+async fn revoke(client: &Client, name: &str, choice: Descendants) -> Result<IrcOutput, Failure> {
     let tokens = client.irc_access().await?.tokens;
     // Not quoted: it may be the token itself.
     let unknown = || Failure::usage("you have no token of this name: see `rustchat irc list`");
     let (device, _) = tokens.iter().find(|(_, label)| label == name).ok_or_else(unknown)?;
-    revoke_device(client.clone(), *device).await?;
-    let document = json!({ "revoked": name, "schema": 1 });
+    let mut document = json!(revocation::revoke(client, *device, choice).await?);
+    document["revoked"] = name.into();
+    document["schema"] = 1.into();
     Ok(IrcOutput { text: format!("{name} is revoked"), document })
 }

@@ -1,12 +1,12 @@
 //! `rustchat logout`: logs a user out on this machine.
 
 use super::args::LogoutArgs;
-use super::{log_in_once, revoke_device};
+use super::{log_in_once, login_failure, revoke_device};
 use crate::cli::chat::connect::{client_config, state_dir};
 use rustchat_cli_core::console::output::{print_lines, warn};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
-use rustchat_client_core::ClientError;
 use rustchat_client_core::device::{Device, DeviceSummary};
+use rustchat_client_core::{ClientError, LoginFactor};
 use rustchat_tui::chat::erase_texts;
 
 /// Revokes the user's devices on this machine and deletes their data.
@@ -30,14 +30,14 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
         if all.iter().all(|device| !device.has_token) {
             break;
         }
-        match log_in_once(config.clone()).await? {
+        match log_in_once(config.clone(), LoginFactor::default()).await {
             Ok(client) => {
                 let device = client.device();
                 revoke_device(client, device).await?;
             }
             // The device was revoked already, so its token is gone.
             Err(ClientError::PasswordNeeded) => {}
-            Err(error) => return Err(error.into()),
+            Err(error) => return Err(login_failure(error, &config)),
         }
     }
     let dir = state.join(&name);

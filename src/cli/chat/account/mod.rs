@@ -1,8 +1,10 @@
-//! Commands for a user's account: devices, IRC tokens, ntfy, off duty, logout and password.
+//! Commands for a user's account: devices, IRC tokens, ntfy, off duty, logout, password and
+//! second factor.
 
 pub(crate) mod args;
 
 pub(crate) mod devices;
+pub(crate) mod factor;
 pub(crate) mod irc;
 mod irc_settings;
 mod link;
@@ -10,17 +12,21 @@ pub(crate) mod logout;
 pub(crate) mod ntfy;
 pub(crate) mod off_duty;
 pub(crate) mod passwd;
+mod revocation;
 
 use super::connect::ask_password;
 use super::login_notice::LoginNotice;
+use super::second_factor::SecondFactor;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::push::PagingWarning;
+use rustchat_chat::refusal::Refusal;
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{
-    Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions,
+    Client, ClientConfig, ClientError, ClientEvent, Connection, LoginFactor, StartOptions,
 };
+use rustchat_wire::invitation::INVALID_LINK;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -47,30 +53,66 @@ async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientErr
     Ok(())
 }
 
-/// Logs in. If a password is needed, asks for it as `asks` describes, or fails if that is `None`.
-/// Messages that arrive are left unread.
-async fn log_in(mut config: ClientConfig, asks: Option<&ConnectArgs>) -> Result<Client, Failure> {
+/// Logs in, and asks for the password and a code if they are needed. Messages that arrive are left
+/// unread.
+async fn log_in(config: ClientConfig, args: &ConnectArgs) -> Result<Client, Failure> {
+    let mut factor = SecondFactor::new(args, &config.account.name);
+    log_in_with(config, args, &mut factor).await
+}
+
+/// Like [`log_in`], for a command that needs another code afterwards.
+async fn log_in_with(
+    mut config: ClientConfig,
+    args: &ConnectArgs,
+    factor: &mut SecondFactor,
+) -> Result<Client, Failure> {
     config.account.register = false;
+    log_in_or_register(config, args, factor).await
+}
+
+/// Like [`log_in_with`], but follows `--register` and `--link`.
+async fn log_in_or_register(
+    mut config: ClientConfig,
+    args: &ConnectArgs,
+    factor: &mut SecondFactor,
+) -> Result<Client, Failure> {
     loop {
-        match log_in_once(config.clone()).await? {
+        match factor.log_in(async |input| log_in_once(config.clone(), input).await).await? {
             Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
-                let Some(args) = asks else { return Err(ClientError::PasswordNeeded.into()) };
                 ask_password(args, &mut config.account).await?;
             }
-            result => return Ok(result?),
+            result => return result.map_err(|why| login_failure(why, &config)),
         }
     }
 }
 
+/// Explains a failed login. Servers refuse a link with the code for invitations.
+pub(super) fn login_failure(error: ClientError, config: &ClientConfig) -> Failure {
+    match error {
+        ClientError::Refused(Refusal::InvitationInvalid) if config.account.uses_link() => {
+            Failure::text(Kind::Auth, INVALID_LINK)
+        }
+        ClientError::Timeout => {
+            Failure::text(Kind::Again, "not logged in within 30 s; try again later")
+        }
+        other => other.into(),
+    }
+}
+
 /// Logs in once, within the time limit.
-async fn log_in_once(config: ClientConfig) -> Result<Result<Client, ClientError>, Failure> {
-    let late = |_| Failure::text(Kind::Again, "not logged in within 30 s; try again later");
-    timeout(LOGIN_TIMEOUT, try_log_in(config)).await.map_err(late)
+pub(super) async fn log_in_once(
+    config: ClientConfig,
+    factor: LoginFactor,
+) -> Result<Client, ClientError> {
+    timeout(LOGIN_TIMEOUT, try_log_in(config, factor)).await.unwrap_or(Err(ClientError::Timeout))
 }
 
 /// Logs in once, without a time limit.
-pub(super) async fn try_log_in(config: ClientConfig) -> Result<Client, ClientError> {
-    let options = StartOptions::new().device_name(rustchat_net::dns::host_name());
+pub(super) async fn try_log_in(
+    config: ClientConfig,
+    factor: LoginFactor,
+) -> Result<Client, ClientError> {
+    let options = StartOptions::new().device_name(rustchat_net::dns::host_name()).factor(factor);
     let (client, mut events) = Client::start_with(config, &options)?;
     client.mark_by_hand();
     let mut notice = LoginNotice::default();

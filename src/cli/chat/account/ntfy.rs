@@ -56,7 +56,7 @@ impl Topic {
 }
 
 pub(crate) async fn run(args: &NtfyArgs) -> Outcome {
-    let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
+    let client = log_in(client_config(&args.connect)?, &args.connect).await?;
     let result = execute(&client, args).await;
     client.close().await;
     result

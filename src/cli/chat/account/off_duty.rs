@@ -41,7 +41,7 @@ pub(crate) async fn run(args: &OffDutyArgs) -> Outcome {
     };
     let until_ms = off_duty::parse(until, now_ms(), &TimeZone::system())
         .map_err(|why| Failure::usage(why.to_string()))?;
-    let client = super::log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
+    let client = super::log_in(client_config(&args.connect)?, &args.connect).await?;
     let result =
         client.set_attribute(Attribute::AwayUntil { until_ms: until_ms.unwrap_or(0) }).await;
     client.close().await;

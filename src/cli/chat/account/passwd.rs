@@ -25,7 +25,7 @@ pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
     };
     // A device without a token needs the password to log in.
     config.account.password = Some(old.clone());
-    let client = log_in(config, None).await?;
+    let client = log_in(config, &args.connect).await?;
     let what = if new == old { "is the same as before" } else { "is changed" };
     let request = NewPassword { old, new, keep_devices: args.keep_devices };
     let ends_push =

@@ -29,6 +29,7 @@ mod queue;
 mod responses;
 mod rooms;
 mod search;
+mod security;
 mod seen_mentions;
 mod selection;
 mod sending;

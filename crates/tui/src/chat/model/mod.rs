@@ -23,6 +23,7 @@ pub(super) mod people;
 mod recall;
 pub(super) mod runs;
 pub(super) mod search;
+mod security;
 pub(super) mod selection;
 pub(super) mod targets;
 pub(super) mod teams;
@@ -64,7 +65,7 @@ use people::People;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_client_core::Recipient;
-use rustchat_wire::message::Person;
+use rustchat_wire::message::{Person, Security};
 use search::Search;
 use teams::Teams;
 use transfers::Transfers;
@@ -92,6 +93,10 @@ pub(crate) struct TerminalState {
     pub is_plain: bool,
     /// The user's editor has the terminal, and nothing is drawn.
     pub is_composing: bool,
+    /// The program can lend the terminal to the setup of a second factor.
+    pub offers_factor_setup: bool,
+    /// The chat ends for that setup, and opens again afterwards.
+    pub wants_factor_setup: bool,
     /// The kind of images that the terminal is known to show.
     pub graphics: Graphics,
     /// Lines of the messages shown last.
@@ -117,6 +122,7 @@ pub(crate) struct Model {
     pub people: People,
     pub teams: Teams,
     pub banner: Banner,
+    pub security: Security,
     pub backfill: Backfill,
     /// See [`rustchat_client_core::Client::has_paging`].
     pub has_paging: bool,
@@ -147,6 +153,7 @@ impl Model {
             people: People::default(),
             teams: Teams::default(),
             banner: Banner::default(),
+            security: Security::default(),
             backfill: Backfill::default(),
             has_paging: false,
             has_threads: false,

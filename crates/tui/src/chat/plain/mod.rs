@@ -140,7 +140,9 @@ impl Surface for PlainOutput {
                 let rings = !model.watched()
                     || matches!(
                         notification.kind,
-                        NotificationKind::Urgent | NotificationKind::Unanswered
+                        NotificationKind::Urgent
+                            | NotificationKind::Unanswered
+                            | NotificationKind::Security
                     );
                 if rings && via.contains(&NotifyMethod::Bell) {
                     self.commands.push('\x07');
@@ -165,7 +167,7 @@ fn notification_line(notification: &Notification) -> String {
     let Notification { title, text, kind } = notification;
     match kind {
         NotificationKind::Urgent => format!("{title}: {text}. /ack answers"),
-        NotificationKind::Unanswered => format!("{title}: {text}"),
+        NotificationKind::Unanswered | NotificationKind::Security => format!("{title}: {text}"),
         NotificationKind::Summary => text.clone(),
         NotificationKind::Conversation if title.starts_with('#') => {
             format!("New in {title}: {text}")

@@ -44,7 +44,7 @@ pub(crate) struct Layout {
     pub rule: Rect,
     /// The rows of a hint or an error that is too long for `rule`.
     pub hint: Option<Rect>,
-    /// The urgent message that waits for the user. Empty without one.
+    /// The urgent message that waits for the user, or a security alert. Empty without either.
     pub banner: Rect,
     /// Connection, unread and queued messages.
     pub status: Rect,
@@ -84,7 +84,7 @@ impl Layout {
         if is_too_small(model) {
             return None;
         }
-        let banner = u16::from(!model.awaiting().is_empty());
+        let banner = u16::from(!model.awaiting().is_empty() || !model.security_alerts().is_empty());
         let spare = h - 5 - banner;
         let hint = cells::coordinate(long_hint(model).len().min(HINT)).min(spare - 1);
         let rows = model.editor().rows(input_width(model)).0.len();

@@ -18,6 +18,7 @@ pub(super) mod presence;
 pub(super) mod row;
 pub(super) mod search;
 pub(super) mod search_toggles;
+mod security;
 pub(super) mod sidebar;
 pub(super) mod status;
 pub(super) mod timeline;
@@ -60,6 +61,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     painter.choice(buf);
     painter.rule(buf, window.as_ref());
     painter.banner(buf);
+    painter.security_banner(buf);
     let cursor = painter.input_and_status(buf);
     match model.overlays.full_screen() {
         Some(Overlay::Help(help)) => painter.help(buf, area, help),

@@ -16,7 +16,7 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    Outcome, downloads, groups, help, list, presence, previews, queue, responses, search,
+    Outcome, downloads, groups, help, list, presence, previews, queue, responses, search, security,
     seen_mentions, sending, switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
@@ -127,6 +127,8 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Bare => navigation::toggle_bare(model),
         Call::Raw => text::raw(model),
         Call::Emoji => text::emoji(model),
+        Call::Devices => security::devices(model, effects),
+        Call::Factor => security::factor(model, effects)?,
         Call::Status => answer(model, sentence(model)),
         Call::Reconnect => effects.push(Effect::Reconnect),
         Call::Star { name } => preferences::favourite(model, name, None)?,

@@ -6,7 +6,7 @@ mod rooms;
 pub(super) mod skips;
 pub(super) mod waiting;
 
-use super::{mentions, threads};
+use super::{mentions, security, threads};
 use crate::chat::effect::Effect;
 use crate::chat::model::network::quorum;
 use crate::chat::model::notices::{append_notice, notice};
@@ -45,6 +45,7 @@ pub(super) fn on_event(model: &mut Model, event: ClientEvent, effects: &mut Vec<
                 unread::update_unread_line(model, key);
             }
         }
+        ClientEvent::Security(state) => security::on_security(model, state, effects),
         ClientEvent::People(update) => model.people.update(update),
         ClientEvent::Presence(presence) => model.people.presence = presence,
         ClientEvent::Waiting { messages, files, overdue } => {
@@ -99,6 +100,12 @@ fn on_connection(model: &mut Model, connection: Connection) {
         Connection::Waiting { why, .. } => {
             reason(why).clone_into(&mut model.network.last_failure);
             lost(model, was_ready);
+        }
+        Connection::Failed(error) if error.wants_code() => {
+            let text = "this device was logged out. Enter /quit to log in with a code; your unsent \
+                        messages and drafts are kept";
+            append_notice(model, text);
+            model.show_error(text);
         }
         Connection::Failed(error) => {
             model.show_error(error.to_string());

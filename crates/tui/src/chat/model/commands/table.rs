@@ -162,6 +162,8 @@ commands! {
     Members "members" => "toggle: the members beside the messages";
     Raw "raw" => "toggle: messages as written, or as Markdown";
     Emoji "emoji" => "toggle: emoji as names, or as pictures";
+    Devices "devices" => "show the new devices on your account, and dismiss the warning";
+    Factor "factor" | "2fa" => "set up a second factor with an authenticator app";
     Status "status" | "nodes" => "connection status";
     Reconnect "reconnect" => "look for another server";
     Theme "theme" (name: one_of(&["auto", "dark", "light", "mono", "plain"])) => "change the colours";

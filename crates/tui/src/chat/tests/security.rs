@@ -1,0 +1,60 @@
+//! Warnings of new devices, of wrong codes and of a missing second factor.
+
+use super::*;
+use crate::chat::effect::{DisplayChange, NotificationKind};
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::{DeviceSummary, Security};
+
+fn with_devices(times_ms: &[u64]) -> ClientEvent {
+    let device = |&added_at_ms: &u64| DeviceSummary {
+        id: DeviceId([0xab; 16]),
+        name: format!("laptop{added_at_ms}\x1b[2J"),
+        added_at_ms,
+        added_by: None,
+        is_token: false,
+        is_unused: false,
+        is_revoked: false,
+    };
+    let new_devices = times_ms.iter().map(device).collect();
+    ClientEvent::Security(Security { new_devices, ..Security::default() })
+}
+
+fn notifications(b: &Bench) -> usize {
+    let is_security = |effect: &&Effect| matches!(effect, Effect::Display(DisplayChange::Notify(it)) if it.kind == NotificationKind::Security);
+    b.effects.iter().filter(is_security).count()
+}
+
+#[test]
+fn a_new_device_notifies_once_and_stays_until_the_user_has_listed_it() {
+    let mut b = Bench::new(80, 24, 0);
+    b.tell(with_devices(&[1]));
+    b.tell(with_devices(&[1]));
+    assert_eq!(notifications(&b), 1);
+    b.after(3_600_000);
+    b.keys("alt+1 hello enter esc");
+    b.shows("New on your account: device \"laptop1");
+    assert!(!b.screen().contains('\x1b'));
+
+    b.keys("/devices enter");
+    b.shows("New: abababababab device");
+    b.assert_requested(&requests::SetAttribute(Attribute::DevicesSeen { upto_ms: 1 }));
+    b.tell(with_devices(&[1, 2]));
+    b.shows("2 new on your account");
+    b.answer::<requests::SetAttribute>(Ok(()));
+    b.shows("New on your account: device \"laptop2");
+}
+
+#[test]
+fn wrong_codes_and_a_missing_factor_say_what_to_do() {
+    let mut b = Bench::new(80, 24, 0);
+    b.tell(ClientEvent::Security(Security { wrong_codes: 5, ..Security::default() }));
+    b.shows("5 wrong codes: somebody may have your password");
+    b.tell(ClientEvent::Security(Security { is_required: true, ..Security::default() }));
+    b.shows("/factor sets it up");
+    assert_eq!(notifications(&b), 2);
+
+    b.model.terminal.offers_factor_setup = true;
+    b.keys("/factor enter");
+    assert!(b.model.terminal.wants_factor_setup && b.effects.contains(&Effect::Quit));
+}
