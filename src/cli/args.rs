@@ -7,6 +7,7 @@ pub use super::administer::events::{EventsArgs, KindName};
 use super::administer::hooks::{BotCommand, HookCommand};
 use super::administer::invitations::InviteArgs;
 use super::administer::links::LinkCommand;
+use super::administer::login_policy::LoginPolicyArgs;
 use super::administer::members::args::{DrainArgs, LeaderCommand, MemberCommand};
 use super::administer::push::PushCommand;
 use super::administer::registration::RegistrationArgs;
@@ -104,6 +105,8 @@ pub enum Command {
     Undrain(DrainArgs),
     /// Show or set the registration policy: open, by invitation only, or closed
     Registration(RegistrationArgs),
+    /// Show or set who needs a second factor, and the minimum length of new passwords
+    LoginPolicy(LoginPolicyArgs),
     /// Create, list and revoke invitation codes. Each code lets one new user register
     #[command(alias = "invites")]
     Invite(InviteArgs),

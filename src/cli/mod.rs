@@ -18,8 +18,8 @@ mod manual;
 pub(crate) mod proto;
 
 use administer::{
-    backup, dash, drill, events, hooks, invitations, links, members, push, registration, rooms,
-    space, status, teams, users,
+    backup, dash, drill, events, hooks, invitations, links, login_policy, members, push,
+    registration, rooms, space, status, teams, users,
 };
 use args::Command;
 use chat::{account, download, export, screen, search, send, tail, team};
@@ -70,6 +70,7 @@ fn execute(command: Command) -> Outcome {
         Command::User(command) => wait_for(users::user(&command)),
         Command::Invite(args) => wait_for(invitations::invite(&args)),
         Command::Registration(args) => wait_for(registration::registration(&args)),
+        Command::LoginPolicy(args) => wait_for(login_policy::run(&args)),
         Command::Rooms(command) => wait_for(rooms::rooms(&command)),
         Command::Hook(command) => wait_for(hooks::hook(&command)),
         Command::Bot(command) => wait_for(hooks::bot(&command)),

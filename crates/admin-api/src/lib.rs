@@ -8,8 +8,10 @@ pub mod backup_job;
 pub mod cluster;
 pub mod hooks;
 pub mod leavers;
+pub mod login_policy;
 pub mod progress;
 pub mod push;
+pub mod revocation;
 pub mod rooms;
 pub mod space;
 pub mod teams;
@@ -31,11 +33,13 @@ pub const BACKUP_JOB: &str = "/v1/backup/job";
 pub const DISABLE_USERS: &str = "/v1/users/disable";
 pub const DRILLS: &str = "/v1/drills";
 pub const DRILL_PROGRESS: &str = "/v1/drills/progress";
+pub const FACTOR_GAPS: &str = "/v1/login-policy/gaps";
 pub const HOOKS: &str = "/v1/hooks";
 pub const HOOK_TEST: &str = "/v1/hooks/test";
 pub const IDENTITIES: &str = "/v1/users/identities";
 pub const INVITATIONS: &str = "/v1/invitations";
 pub const LINKS: &str = "/v1/links";
+pub const LOGIN_POLICY: &str = "/v1/login-policy";
 pub const METRICS: &str = "/metrics";
 pub const ORDERS: &str = "/v1/orders";
 pub const PAGING: &str = "/v1/paging";
@@ -47,6 +51,7 @@ pub const QUOTAS: &str = "/v1/quotas";
 pub const REGISTRATION: &str = "/v1/registration";
 pub const RETENTION: &str = "/v1/retention";
 pub const REVOKE_INVITATION: &str = "/v1/invitations/revoke";
+pub const REVOKE_RECENT: &str = "/v1/users/revoke";
 pub const ROOMS: &str = "/v1/rooms";
 pub const SCRUB: &str = "/v1/retention/scrub";
 pub const STATUS: &str = "/v1/status";
@@ -151,6 +156,14 @@ impl<T> Answer<T> {
     /// A successful answer without a text.
     pub fn of(fields: T) -> Self {
         Answer::done("").with(fields)
+    }
+
+    /// Adds a sentence to the warning.
+    pub fn warn(&mut self, text: String) {
+        self.warning = Some(match self.warning.take() {
+            Some(earlier) => format!("{earlier}. Also, {text}"),
+            None => text,
+        });
     }
 }
 

@@ -93,6 +93,15 @@ pub struct AddUsersRequest {
     pub dry_run: bool,
 }
 
+/// The query of an [`AddUsersRequest`]. It is not in the body, because servers up to 0.4 would
+/// reject it there.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct AddUsersQuery {
+    /// The characters of the shortest password, which the hashes do not reveal. Needed if the
+    /// cluster has a minimum length.
+    pub shortest_password: Option<usize>,
+}
+
 #[derive(Clone, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct NewUserRequest {
@@ -135,6 +144,8 @@ pub struct Added {
     pub upgraded_from_0_3: bool,
     /// False until all servers run 0.5.0.
     pub stores_identities: bool,
+    /// The cluster's minimum length of new passwords.
+    pub min_password_chars: u32,
     /// Empty unless the users get links.
     pub target: LinkTarget,
 }
@@ -211,8 +222,14 @@ pub enum Order {
     /// `device` is a label or the start of an ID.
     Revoke {
         device: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        with_descendants: bool,
     },
-    RevokeAll {},
+    RevokeAll {
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        with_descendants: bool,
+    },
+    ResetFactor {},
     Operator {
         on: bool,
     },
@@ -294,6 +311,21 @@ pub struct UserEntry {
     pub rejected_subscriptions: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_drill: Option<LastDrill>,
+    /// `None` unless the user has a second factor.
+    #[serde(default)]
+    pub second_factor: Option<FactorEntry>,
+    /// The login policy requires a second factor of this user.
+    #[serde(default)]
+    pub second_factor_required: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct FactorEntry {
+    pub enrolled_at: String,
+    /// How many are unused.
+    pub recovery_codes: usize,
+    /// The wrong codes since the last right one. Each came with the right password.
+    pub wrong_codes: u32,
 }
 
 impl Entry for UserEntry {
@@ -311,6 +343,9 @@ pub struct DeviceEntry {
     pub room: Option<String>,
     pub added_at: Option<String>,
     pub seen_at: Option<String>,
+    /// The ID of the device that made its token or link, which may be an operator's.
+    #[serde(default)]
+    pub added_by: Option<String>,
 }
 
 impl Entry for DeviceEntry {

@@ -9,6 +9,8 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State as Chat;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_server::administration::{AdminState, OperatorAccount, catch_up};
 use rustchat_server::audit::Entry;
@@ -64,7 +66,8 @@ pub(crate) async fn guard(
 fn record_rejection(state: &AdminState, sender: &Sender, request: &Parts, error: &AdminError) {
     if let Some(admin) = state.node() {
         let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
-        admin.audit.record(Entry::refused(&sender.name, sender.from, sender.via, why));
+        let entry = Entry::refused(&sender.name, sender.from, sender.via, why);
+        admin.audit.record(entry.with_device(sender.device));
     }
 }
 
@@ -80,7 +83,7 @@ async fn check(
         }
         None => (check_local(caller, request).await, "local"),
     };
-    (Sender { name, from: caller.ip(), via }, allowed)
+    (Sender { name, from: caller.ip(), via, device: caller.device() }, allowed)
 }
 
 /// The name of the caller's user on this machine, if known, and whether it may give commands.
@@ -117,10 +120,22 @@ async fn check_role(
     } else if admin.server.node.read_barrier().await.is_err() {
         return Err(AdminError::no_majority());
     }
-    let is_valid = admin.server.state.read(|r| {
-        r.state.is_operator(account.user)
-            && r.state.user(account.user).is_some_and(|user| user.passwords == account.passwords)
-    });
-    let why = "this account is no longer an operator, or its password has changed";
-    is_valid.then_some(()).ok_or_else(|| AdminError::forbidden(why))
+    admin.server.state.read(|r| check_account(&r.state, account))
+}
+
+/// Repeats the checks of the login, so that an open connection does not outlast a revocation.
+fn check_account(chat: &Chat, account: &OperatorAccount) -> Result<(), AdminError> {
+    let has_password =
+        chat.user(account.user).is_some_and(|user| user.passwords == account.passwords);
+    let why = match chat.check_operator(account.user, account.device) {
+        Ok(()) if has_password => return Ok(()),
+        Err(Refusal::EnrolmentNeeded) => {
+            "operators need a second factor: run `rustchat factor setup`"
+        }
+        Err(Refusal::DeviceUnconfirmed) => {
+            "this device was revoked, or your second factor has changed: run `rustchat factor confirm`"
+        }
+        _ => "this account is no longer an operator, or its password has changed",
+    };
+    Err(AdminError::forbidden(why))
 }

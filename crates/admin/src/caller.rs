@@ -7,6 +7,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use parking_lot::Mutex;
 use rustchat_admin_api::progress::Progress;
+use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_server::administration::OperatorAccount;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -50,6 +51,11 @@ impl Caller {
 
     pub(crate) const fn account(&self) -> Option<&OperatorAccount> {
         self.account.as_ref()
+    }
+
+    /// The device that has signed the operator's login, if any.
+    pub(crate) fn device(&self) -> Option<DeviceId> {
+        self.account.as_ref()?.device
     }
 
     pub(crate) fn begin_request(&self) {

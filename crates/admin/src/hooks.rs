@@ -5,6 +5,7 @@ use crate::caller::Operator;
 use crate::hook_calls::{self, Change};
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
+use crate::unapplied::naming_unapplied;
 use crate::users::changes::{add_token, change, ensure_bot, set_password};
 use axum::Json;
 use axum::extract::State;
@@ -68,24 +69,34 @@ fn description(chat: &Chat, hook: &Device, now_ms: u64, names: usize) -> HookEnt
 /// Executes a command and returns the result.
 pub(crate) async fn handle(
     State(state): State<AdminState>,
-    _: Operator,
+    Operator(caller): Operator,
     Json(request): Json<HookRequest>,
 ) -> Result<Response, AdminError> {
     let admin = current_node(&state).await?;
     let answer = match request {
-        HookRequest::Add(request) => return Ok(add(&admin, request).await?.into_response()),
+        HookRequest::Add(request) => {
+            return Ok(add(&admin, request, caller.device()).await?.into_response());
+        }
         HookRequest::Set(request) => return Ok(set(&admin.server, request).await?.into_response()),
-        HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await?,
+        HookRequest::Revoke { hook } => {
+            naming_unapplied(&admin, revoke(&admin.server, &hook).await?).await
+        }
         HookRequest::Layout { hook, layout: new } => {
             return Ok(layout(&admin.server, &hook, new).await?.into_response());
         }
         HookRequest::AddBot { name, token } => add_bot(&admin, &name, token).await?,
-        HookRequest::BotToken { name, token } => renew(&admin, &name, token).await?,
+        HookRequest::BotToken { name, token } => {
+            naming_unapplied(&admin, renew(&admin, &name, token).await?).await
+        }
     };
     Ok(answer.into_response())
 }
 
-async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
+async fn add(
+    admin: &AdminServices,
+    request: AddRequest,
+    operator_device: Option<DeviceId>,
+) -> Reply<HookAdded> {
     let malformed = || AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal");
     let device = DeviceId::parse(&request.id).ok_or_else(malformed)?;
     let hash = blake3::Hash::from_hex(&request.token_hash).map_err(|_| malformed())?;
@@ -116,7 +127,7 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
         calls,
         hook: Some(id),
         code: None,
-        operator_device: None,
+        operator_device,
     };
     add_token(&admin.server, token).await?;
     if let Some(warning) = describe(&admin.server, device)?.warning() {

@@ -35,6 +35,7 @@ mod rooms;
 mod route;
 mod routes;
 mod teams;
+mod unapplied;
 mod users;
 mod verify;
 

@@ -7,6 +7,7 @@ use axum::http::{Method, StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::{AnswerText, ResultCode};
+use rustchat_chat::ids::DeviceId;
 use rustchat_server::administration::AdminState;
 use rustchat_server::audit::{Audit, Entry};
 use std::net::IpAddr;
@@ -20,6 +21,7 @@ pub(crate) struct Sender {
     pub name: String,
     pub from: IpAddr,
     pub via: &'static str,
+    pub device: Option<DeviceId>,
 }
 
 /// The command, or the method and path of a malformed request, which no handler accepts.
@@ -66,14 +68,15 @@ struct Pending {
 
 impl Drop for Pending {
     fn drop(&mut self) {
-        let Sender { name, from, via } = &self.sender;
+        let Sender { name, from, via, device } = &self.sender;
         let what = match &self.failure {
             None => format!("ran `{}`", self.command),
             Some(why) => format!("tried `{}`: {why}", self.command),
         };
         // Without a node no command has an effect.
         if let Some(audit) = &self.audit {
-            audit.record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
+            let entry = Entry::command(name, *from, via, self.failure.is_none());
+            audit.record(entry.with_text(what).with_device(*device));
         }
     }
 }

@@ -127,6 +127,17 @@ impl<M: 'static, T: DeserializeOwned + 'static> CommandArguments
     }
 }
 
+/// The query of such a request only helps to check it, and is no part of the command.
+impl<M: 'static, Q: 'static, T: DeserializeOwned + 'static> CommandArguments
+    for (M, State<AdminState>, Operator, Query<Q>, Json<T>)
+{
+    type Request = T;
+
+    fn read(_: &Uri, body: &[u8]) -> Option<T> {
+        Some(Json::from_bytes(body).ok()?.0)
+    }
+}
+
 /// A complete declaration.
 pub(crate) struct Route {
     endpoint: Endpoint,

@@ -2,7 +2,7 @@
 
 use crate::command_line as line;
 use crate::route::{Route, get, post};
-use crate::users::{self, invitations, registration};
+use crate::users::{self, invitations, login_policy, registration};
 use crate::{
     audit, backup, backup_job, backup_notes, drills, hook_test, hooks, links, monitoring, orders,
     preflight, probes, push, push_keys, retention, rooms, teams, verify,
@@ -54,6 +54,12 @@ fn accounts() -> Vec<Route> {
             .command(users::identities::set, line::users::identities),
         post(api::PASSWORD_LINKS, ADDED_USERS_BODY)
             .command(users::password_links::make, line::users::password_links),
+        post(api::REVOKE_RECENT, ADMIN_BODY)
+            .command(users::revocation::sweep::handle, line::users::sweep),
+        get(api::LOGIN_POLICY).command(login_policy::show, line::users::show_login_policy),
+        post(api::LOGIN_POLICY, ADMIN_BODY)
+            .command(login_policy::set, line::users::set_login_policy),
+        get(api::FACTOR_GAPS).optional(login_policy::gaps),
         get(api::INVITATIONS).command(invitations::list, line::users::list_invitations),
         post(api::INVITATIONS, ADMIN_BODY).command(invitations::add, line::users::invite),
         post(api::REVOKE_INVITATION, ADMIN_BODY)

@@ -631,8 +631,9 @@ pub const PASSWORDS_PER_ADDRESS: usize = PASSWORDS / 2;
 pub const PASSWORD_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES: usize = 1024;
-/// The most that the minimum length of passwords can be set to, in characters.
-pub const MIN_PASSWORD_CHARS: u32 = 128;
+/// The most that the minimum length of passwords can be set to, in characters. The passwords that
+/// admin commands generate have this length in all versions, so they are always accepted.
+pub const MIN_PASSWORD_CHARS: u32 = 29;
 /// Recovery codes that come with a second factor.
 pub const RECOVERY_CODES: usize = 10;
 /// Wrong codes of a second factor before the first delay: people mistype.

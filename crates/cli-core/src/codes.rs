@@ -61,6 +61,11 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_generated_password_meets_any_policy() {
+        assert!(new_code().len() >= rustchat_chat::limits::MIN_PASSWORD_CHARS as usize);
+    }
+
+    #[test]
     fn a_link_is_read_as_a_mail_shows_it_unless_it_is_cut() {
         let secret = new_code();
         for web_url in [None, Some("https://chat.example".to_owned())] {

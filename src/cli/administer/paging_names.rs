@@ -65,13 +65,19 @@ impl<'a> PagingNames<'a> {
             };
             return Some(vec![endpoints(admin).await.ok()?.into_iter().find(|at| !is_down(at))?]);
         }
-        let is_elsewhere = self.args.names_a_server()
-            && admin.admin.is_empty()
-            && named_file(admin.nodes.as_deref()).is_none();
-        // SSH may prompt for a passphrase.
-        if is_elsewhere || admin.is_remote() {
-            return None;
-        }
-        Some(admin.admin_addresses().ok()?.into_iter().map(Endpoint::Local).collect())
+        local_endpoints(self.args)
     }
+}
+
+/// The admin ports on this machine, unless the command is about another one.
+pub(super) fn local_endpoints(args: &TargetArgs) -> Option<Vec<Endpoint>> {
+    let admin = &args.admin;
+    let is_elsewhere = args.names_a_server()
+        && admin.admin.is_empty()
+        && named_file(admin.nodes.as_deref()).is_none();
+    // SSH may prompt for a passphrase.
+    if is_elsewhere || admin.is_remote() || admin.operator.is_some() {
+        return None;
+    }
+    Some(admin.admin_addresses().ok()?.into_iter().map(Endpoint::Local).collect())
 }

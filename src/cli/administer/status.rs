@@ -1,6 +1,8 @@
 //! `rustchat status`: asks every server and prints the state of the cluster: once, repeatedly, or
 //! when a condition is met. Works without a leader.
 
+use super::factor_gaps::operators_without_factor;
+use super::login_policy::locked_out_warning;
 use super::paging_names::PagingNames;
 use super::survey::ANSWER_TIMEOUT;
 use clap::Args;
@@ -76,6 +78,20 @@ impl StatusArgs {
     }
 }
 
+/// The part of the status that only administrators get.
+struct Names {
+    gaps: Option<Gaps>,
+    operators_without_factor: Vec<String>,
+}
+
+impl Names {
+    async fn fetch(args: &StatusArgs, paging: &mut PagingNames<'_>, rows: &[NodeReport]) -> Self {
+        let (gaps, operators_without_factor) =
+            tokio::join!(paging.fetch(rows), operators_without_factor(&args.target, rows));
+        Self { gaps, operators_without_factor }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Goal {
     /// Nothing is wrong, except perhaps that a gateway is missing.
@@ -112,7 +128,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Outcome {
     }
     let rows = ask_and_confirm(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
-    print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
+    print(args, &rows, &judgement, Names::fetch(args, &mut args.paging_names(), &rows).await)?;
     Ok(end(judgement.verdict))
 }
 
@@ -140,14 +156,14 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     let mut last = End::Done;
     let mut every = tokio::time::interval(WATCH_INTERVAL);
     let mut output_closed = pin!(reader_closed());
-    let mut names = args.paging_names();
+    let mut paging = args.paging_names();
     loop {
         let look = async {
             every.tick().await;
             let rows = ask_and_confirm(targets.clone(), args.answer_time(), None, security).await;
-            (names.fetch(&rows).await, rows)
+            (Names::fetch(args, &mut paging, &rows).await, rows)
         };
-        let (gaps, rows) = tokio::select! {
+        let (names, rows) = tokio::select! {
             found = look => found,
             () = signals.next() => return Ok(last),
             () = &mut output_closed => return Ok(last),
@@ -157,7 +173,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
         if clear {
             write!(io::stdout().lock(), "{CLEAR}")?;
         }
-        if !print(args, &rows, &judgement, gaps)? {
+        if !print(args, &rows, &judgement, names)? {
             return Ok(last);
         }
     }
@@ -173,11 +189,21 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
         let rows = ask_and_confirm(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
-            print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
+            print(
+                args,
+                &rows,
+                &judgement,
+                Names::fetch(args, &mut args.paging_names(), &rows).await,
+            )?;
             return Ok(End::Done);
         }
         if Instant::now() + POLL_INTERVAL >= until {
-            print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
+            print(
+                args,
+                &rows,
+                &judgement,
+                Names::fetch(args, &mut args.paging_names(), &rows).await,
+            )?;
             return Err(Failure::text(Kind::Again, missed(goal, within, &judgement)));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -226,20 +252,26 @@ fn print(
     args: &StatusArgs,
     rows: &[NodeReport],
     judgement: &Judgement,
-    gaps: Option<Gaps>,
+    Names { gaps, operators_without_factor }: Names,
 ) -> Result<bool, Failure> {
     let text = if args.json {
         let mut document = document(rows, judgement, now_ms(), None);
         if let Some(gaps) = gaps {
             document["paging"] = serde_json::json!(gaps);
         }
+        if !operators_without_factor.is_empty() {
+            document["operators_without_factor"] = serde_json::json!(operators_without_factor);
+        }
         if args.watch { Ok(document.to_string()) } else { serde_json::to_string_pretty(&document) }
     } else {
         let hint = "an administrator can see who cannot be paged with `rustchat push status`";
-        let names = match gaps {
+        let mut names = match gaps {
             Some(gaps) => gaps.lines(SHOWN_GAPS),
             None => Vec::from_iter(has_gaps(rows).then(|| hint.to_owned())),
         };
+        if !operators_without_factor.is_empty() {
+            names.push(locked_out_warning(&operators_without_factor));
+        }
         Ok([vec![table(rows, judgement)], names].concat().join("\n"))
     };
     let text = text.map_err(io::Error::from)?;

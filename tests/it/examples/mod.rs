@@ -95,7 +95,9 @@ fn people(shell: &mut Shell, west: &Cluster) {
     shell.line("rustchat user add alice --new-password-file password", &[0]);
     shell.run("user add, user import, user links, user list, user show, user disable, user enable");
     shell.run("user reset-password, user devices, user revoke, user rename, user operator");
-    shell.run("user emergency, registration, invite add, invite list");
+    shell.run(
+        "user emergency, user reset-factor, login-policy, registration, invite add, invite list",
+    );
     shell.set("5d0c81e7a2b4", json(shell, "invite list")["invitations"][0]["id"].as_str().unwrap());
     shell.run("invite revoke, rooms add, rooms join");
 }

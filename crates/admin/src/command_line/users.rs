@@ -1,11 +1,14 @@
-//! The audit lines of the `user`, `invite` and `registration` commands.
+//! The audit lines of the `user`, `invite`, `registration` and `login-policy` commands.
 
 use super::{Line, on_or_off, time};
 use rustchat_admin_api::leavers::DisableRequest;
+use rustchat_admin_api::login_policy::{FactorPolicyName, LoginPolicyRequest};
+use rustchat_admin_api::revocation::SweepRequest;
 use rustchat_admin_api::users::{
     AddUsersRequest, IdentitiesRequest, InviteRequest, LinksRequest, Order, PolicyRequest,
     RevokeRequest, UserQuery, UserRequest,
 };
+use rustchat_chat::text::time::rfc3339;
 
 pub(crate) fn list(query: UserQuery) -> Line {
     match query {
@@ -26,13 +29,25 @@ pub(crate) fn change(UserRequest { user, order }: UserRequest) -> Line {
         Order::ResetPassword { password: _, keep_devices } => {
             line("reset-password").flag("--keep-devices", keep_devices)
         }
-        Order::Revoke { device } => line("revoke").id(&device),
-        Order::RevokeAll {} => line("revoke").word("--all"),
+        Order::Revoke { device, with_descendants } => {
+            line("revoke").id(&device).flag("--with-descendants", with_descendants)
+        }
+        Order::RevokeAll { with_descendants } => {
+            line("revoke").word("--all").flag("--with-descendants", with_descendants)
+        }
+        Order::ResetFactor {} => line("reset-factor"),
         Order::Operator { on } => line("operator").word(on_or_off(on)),
         Order::Emergency { on } => line("emergency").word(on_or_off(on)),
         Order::Erase { .. } => line("delete").word("--messages"),
         Order::Export { .. } | Order::ExportFile { .. } => line("export"),
     }
+}
+
+pub(crate) fn sweep(SweepRequest { added_since_ms, dry_run, after }: SweepRequest) -> Line {
+    let line = Line::new("user revoke --everybody")
+        .text("--added-since", &rfc3339(added_since_ms))
+        .flag("--dry-run", dry_run);
+    if after.is_some() { line.comment("continued") } else { line }
 }
 
 /// An import is recorded with the names instead of its file.
@@ -100,4 +115,14 @@ pub(crate) fn show_registration((): ()) -> Line {
 
 pub(crate) fn set_registration(request: PolicyRequest) -> Line {
     Line::new("registration").word(request.registration.word())
+}
+
+pub(crate) fn show_login_policy((): ()) -> Line {
+    Line::new("login-policy")
+}
+
+pub(crate) fn set_login_policy(request: LoginPolicyRequest) -> Line {
+    Line::new("login-policy")
+        .option("--second-factor", request.second_factor.map(FactorPolicyName::word))
+        .option("--min-password-length", request.min_password_chars)
 }

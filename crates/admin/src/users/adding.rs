@@ -6,21 +6,25 @@ use crate::caller::Operator;
 use crate::propose::{commit, current_node};
 use crate::reply::{AdminError, Reply};
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{Query, State};
 use rustchat_admin_api::Answer;
-use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest};
+use rustchat_admin_api::users::{
+    AddUsersQuery, AddUsersRequest, Added, LinkTarget, NewUserRequest,
+};
 use rustchat_chat::command::{AccountCommand, AddUsers, Command, NewUser};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::PasswordLink;
 use rustchat_chat::state::State as Chat;
+use rustchat_chat::users::login_policy::PasswordTooShort;
 use rustchat_server::administration::AdminState;
 use rustchat_server::is_usual_hash;
 
 pub(crate) async fn add(
     State(state): State<AdminState>,
-    _: Operator,
+    Operator(caller): Operator,
+    Query(query): Query<AddUsersQuery>,
     Json(request): Json<AddUsersRequest>,
 ) -> Reply<Added> {
     if !(1..=limits::ADDED_USERS).contains(&request.users.len()) {
@@ -29,8 +33,14 @@ pub(crate) async fn add(
     }
     let admin = current_node(&state).await?;
     let server = &admin.server;
-    let links = request.links_valid_s.map(|valid_s| Validity::new(server, valid_s)).transpose()?;
+    let validity = |valid_s| Validity::new(server, valid_s, caller.device());
+    let links = request.links_valid_s.map(validity).transpose()?;
+    let min_password_chars = server.state.read(|r| r.state.meta().login_policy.min_password_chars);
+    if links.is_none() {
+        check_shortest(query.shortest_password, min_password_chars)?;
+    }
     let added = Added {
+        min_password_chars,
         no_default_room: Some(!server.state.read(|r| r.state.has_default_room())),
         upgraded_from_0_3: server.state.read(|r| r.state.is_from_0_3()),
         stores_identities: server.state.read(|r| r.state.require(Feature::Identities).is_ok()),
@@ -65,6 +75,21 @@ pub(crate) async fn add(
         }
     }
     Err(overtaken())
+}
+
+/// Checks the length that the caller reports, since the request has only hashes.
+fn check_shortest(shortest: Option<usize>, min_chars: u32) -> Result<(), AdminError> {
+    match shortest {
+        None if min_chars > 0 => Err(AdminError::refused(format!(
+            "new passwords need at least {min_chars} characters, and this request does not say how \
+             long they are: use login links, or version {} of this command",
+            env!("CARGO_PKG_VERSION")
+        ))),
+        Some(chars) if chars < min_chars as usize => {
+            Err(AdminError::refused(PasswordTooShort { min_chars }.to_string()))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn checked(

@@ -6,6 +6,7 @@ use super::lists::title;
 use crate::caller::Operator;
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
+use crate::unapplied::naming_unapplied;
 use axum::Json;
 use axum::extract::State;
 use rustchat_admin_api::Answer;
@@ -33,7 +34,8 @@ pub(crate) async fn disable(
         change_all(server, &orders).await?;
     }
     let users: Vec<_> = orders.iter().map(|order| order.user).collect();
-    Ok(Answer::of(admin.check_paging(|check| left_behind(check, &users))))
+    let answer = Answer::of(admin.check_paging(|check| left_behind(check, &users)));
+    Ok(if request.dry_run { answer } else { naming_unapplied(&admin, answer).await })
 }
 
 fn orders(chat: &Chat, names: &[String]) -> Result<Vec<ChangeUser>, AdminError> {

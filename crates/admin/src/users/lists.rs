@@ -6,7 +6,9 @@ use crate::reply::AdminError;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::push::{DrillOutcome, LastDrill};
-use rustchat_admin_api::users::{ConversationEntry, Described, DeviceEntry, UserEntry, UserQuery};
+use rustchat_admin_api::users::{
+    ConversationEntry, Described, DeviceEntry, FactorEntry, UserEntry, UserQuery,
+};
 use rustchat_admin_api::{Answer, Page};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -109,22 +111,32 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
         quota: chat.quota_of(user.id),
         registered_at: time(user.registered_at_ms),
         rejected_subscriptions: has_push.then(|| rejected.count()),
+        second_factor: user.account.factor.as_ref().map(|factor| FactorEntry {
+            enrolled_at: rfc3339(factor.enrolled_at_ms),
+            recovery_codes: factor.recovery_hashes.len(),
+            wrong_codes: factor.wrong.map_or(0, |wrong| wrong.count),
+        }),
+        second_factor_required: chat.is_factor_required(user),
         seen_at: devices().map(|row| row.seen_at_ms).max().and_then(time),
         status: user.account.status.word().to_owned(),
         subscriptions: has_push.then(|| chat.subscriptions_of(user.id).count()),
     }
 }
 
-fn device(chat: &Chat, row: &Device) -> DeviceEntry {
-    let kind = match &row.token {
+pub(super) fn kind_of(row: &Device) -> &'static str {
+    match &row.token {
         Some(token) if token.hook.is_some() => "hook",
         Some(_) => "token",
         None => "login",
-    };
+    }
+}
+
+fn device(chat: &Chat, row: &Device) -> DeviceEntry {
     DeviceEntry {
         added_at: time(row.added_at_ms),
+        added_by: row.access.added_by.map(|id| id.to_string()),
         id: row.id.to_string(),
-        kind: kind.to_owned(),
+        kind: kind_of(row).to_owned(),
         label: row.label().to_owned(),
         revoked: row.revoked,
         room: row.hook().map(|room| title(chat, row.user, room)),

@@ -1,19 +1,22 @@
 //! Changes users on administrators' commands.
 
-use super::changes::{Subscribed, change, is_prefix, named, new_name, set_password, version};
+use super::changes::{Subscribed, change, named, new_name, reset_remarks, set_password, version};
 use super::leavers::left_behind;
 use super::messages;
+use super::revocation::lineage::{Revoke, revoke};
 use crate::caller::Operator;
 use crate::propose::{current_node, noting_no_change};
 use crate::reply::AdminError;
+use crate::unapplied::naming_unapplied;
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::users::{Order, UserRequest};
 use rustchat_chat::command::{ChangeUser, UserAction};
-use rustchat_chat::ids::{DeviceId, UserId};
-use rustchat_chat::rows::{Device, User};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::rows::User;
 use rustchat_chat::state::State as Chat;
 use rustchat_server::administration::AdminState;
 
@@ -31,15 +34,6 @@ pub(crate) async fn handle(
     };
     let was_active = user.is_active();
     let User { id, name, .. } = user;
-    let revoke = |device: Option<&str>| {
-        let devices = admin.server.state.read(|r| selected_devices(&r.state, id, device))?;
-        let text = match devices.as_slice() {
-            [] => "has no valid device".to_owned(),
-            [one] => format!("is logged out on the device {one}"),
-            all => format!("is logged out on {} devices", all.len()),
-        };
-        Ok::<_, AdminError>((UserAction::Revoke(devices), text))
-    };
     let subscribed = Subscribed::of(&admin.server, [id].into_iter());
     let done = |text: String| Answer {
         warning: admin.server.state.read(|r| subscribed.warning(&r.state)),
@@ -74,10 +68,24 @@ pub(crate) async fn handle(
             set_password(&admin, id, password, keep_devices).await?;
             let devices = if keep_devices { "stay logged in" } else { "are logged out" };
             let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
-            return Ok(done(text).into_response());
+            let mut answer = done(text);
+            for remark in admin.server.state.read(|r| reset_remarks(&r.state, id)) {
+                answer.warn(remark);
+            }
+            return Ok(naming_unapplied(&admin, answer).await.into_response());
         }
-        Order::Revoke { device } => revoke(Some(&device))?,
-        Order::RevokeAll {} => revoke(None)?,
+        Order::Revoke { device, with_descendants } => {
+            let order = Revoke { user: id, device: Some(&device), with_descendants };
+            return Ok(revoke(&admin, order).await?.into_response());
+        }
+        Order::RevokeAll { with_descendants } => {
+            let order = Revoke { user: id, device: None, with_descendants };
+            return Ok(revoke(&admin, order).await?.into_response());
+        }
+        Order::ResetFactor {} => {
+            let text = "has no second factor; their password and devices are unchanged";
+            (UserAction::ResetFactor, text.to_owned())
+        }
         Order::Operator { on } => {
             let text = match on {
                 true => format!("is an operator{but_disabled}"),
@@ -107,30 +115,47 @@ pub(crate) async fn handle(
     };
     let order = ChangeUser { user: id, version: version(&admin.server, id), action };
     let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
-    change(&admin.server, id, order.action).await?;
+    change(&admin.server, id, order.action.clone()).await?;
     let text = noting_no_change(format!("{name} {text}"), is_unchanged);
-    Ok(done(text).with(left).into_response())
+    let mut answer = done(text).with(left);
+    if let Some(remark) = admin.server.state.read(|r| enrolment_remark(&r.state, id, &order.action))
+    {
+        answer.warn(remark);
+    }
+    if takes_access(&order.action) {
+        answer = naming_unapplied(&admin, answer).await;
+    }
+    Ok(answer.into_response())
 }
 
-/// The user's valid device with this label or ID prefix; all valid devices if `typed` is `None`.
-fn selected_devices(
-    chat: &Chat,
-    user: UserId,
-    typed: Option<&str>,
-) -> Result<Vec<DeviceId>, AdminError> {
-    let valid = chat.devices_of(user).map(|device| &device.row).filter(|row| !row.revoked);
-    let Some(typed) = typed else { return Ok(valid.map(|row| row.id).collect()) };
-    let is_meant = |row: &&Device| {
-        !typed.is_empty() && (row.label() == typed || is_prefix(typed, &row.id.to_string()))
-    };
-    let meant: Vec<_> = valid.filter(is_meant).map(|row| row.id).collect();
-    let name = chat.name_of(user);
-    let hint = format!("`rustchat user devices {name}` shows the IDs");
-    match meant.len() {
-        1 => Ok(meant),
-        0 => Err(AdminError::missing(format!(
-            "{name} has no valid device with this label or ID; {hint}"
-        ))),
-        n => Err(AdminError::malformed(format!("'{typed}' matches {n} devices; {hint}"))),
+const fn takes_access(action: &UserAction) -> bool {
+    matches!(
+        action,
+        UserAction::Disable
+            | UserAction::Delete
+            | UserAction::ResetFactor
+            | UserAction::SetOperator(false)
+    )
+}
+
+/// Says what it means that the user has no second factor after this action.
+fn enrolment_remark(chat: &Chat, id: UserId, action: &UserAction) -> Option<String> {
+    let user = chat.user(id).filter(|user| user.account.factor.is_none() && !user.account.bot)?;
+    let name = &user.name;
+    match (action, chat.must_enrol(user)) {
+        (UserAction::SetOperator(true), true) => Some(format!(
+            "{name} cannot run admin commands until they run `rustchat factor setup`, because \
+             operators need a second factor"
+        )),
+        (UserAction::SetOperator(true), false) if chat.supports(Feature::SecondFactor) => {
+            Some(format!(
+                "{name} has no second factor, so their password alone gives access to all messages: \
+             ask them to run `rustchat factor setup`"
+            ))
+        }
+        (UserAction::ResetFactor, true) => Some(format!(
+            "whoever first logs in with the password of {name} can enrol: ask them to do so now"
+        )),
+        _ => None,
     }
 }

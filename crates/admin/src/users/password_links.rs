@@ -1,17 +1,19 @@
 //! Gives users links with which they choose their passwords. Servers get only the hashes.
 
-use super::changes::{Subscribed, expiry, named, refused};
+use super::changes::{Subscribed, expiry, named, refused, reset_remarks};
 use crate::caller::Operator;
 use crate::propose::{commit, current_node};
 use crate::reply::{AdminError, Reply};
+use crate::unapplied::naming_unapplied;
 use axum::Json;
 use axum::extract::State;
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::users::{LinkTarget, Linked, LinksRequest, NewLink};
 use rustchat_chat::command::{AccountCommand, ChangeUser, Command, UserAction};
 use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_chat::rows::PasswordLink;
+use rustchat_chat::rows::{LinkOrigin, PasswordLink};
 use rustchat_chat::state::State as Chat;
 use rustchat_server::ServerHandle;
 use rustchat_server::administration::{AdminServices, AdminState};
@@ -22,10 +24,15 @@ use rustchat_wire::message::ServerAddress;
 pub(super) struct Validity {
     expires_at_ms: u64,
     began_ms: u64,
+    origin: Option<LinkOrigin>,
 }
 
 impl Validity {
-    pub(super) fn new(server: &ServerHandle, valid_s: u64) -> Result<Self, AdminError> {
+    pub(super) fn new(
+        server: &ServerHandle,
+        valid_s: u64,
+        by: Option<DeviceId>,
+    ) -> Result<Self, AdminError> {
         if !(1..=limits::INVITATION_TIME.as_secs()).contains(&valid_s) {
             return Err(AdminError::malformed("--valid must be from 1 second to 1 year"));
         }
@@ -36,14 +43,16 @@ impl Validity {
             ));
         }
         let began_ms = server.state.read(|r| r.state.meta().began_ms);
-        Ok(Self { expires_at_ms: expiry(server, "link", valid_s)?, began_ms })
+        let has_origins = server.state.read(|r| r.state.supports(Feature::SecondFactor));
+        let origin = has_origins.then(|| LinkOrigin { at_ms: server.node.now_ms(), by });
+        Ok(Self { expires_at_ms: expiry(server, "link", valid_s)?, began_ms, origin })
     }
 
     pub(super) fn link(self, code_hash: &str) -> Result<PasswordLink, AdminError> {
-        let Self { expires_at_ms, began_ms } = self;
+        let Self { expires_at_ms, began_ms, origin } = self;
         let hash = blake3::Hash::from_hex(code_hash)
             .map_err(|_| AdminError::malformed("a link needs a code_hash of 64 hex digits"))?;
-        Ok(PasswordLink { code_hash: *hash.as_bytes(), expires_at_ms, began_ms, origin: None })
+        Ok(PasswordLink { code_hash: *hash.as_bytes(), expires_at_ms, began_ms, origin })
     }
 }
 
@@ -57,7 +66,7 @@ pub(super) async fn target(admin: &AdminServices) -> LinkTarget {
 
 pub(crate) async fn make(
     State(state): State<AdminState>,
-    _: Operator,
+    Operator(caller): Operator,
     Json(request): Json<LinksRequest>,
 ) -> Reply<Linked> {
     if request.users.len() > limits::ADDED_USERS {
@@ -66,7 +75,7 @@ pub(crate) async fn make(
     }
     let admin = current_node(&state).await?;
     let server = &admin.server;
-    let validity = Validity::new(server, request.valid_s)?;
+    let validity = Validity::new(server, request.valid_s, caller.device())?;
     let changes: Vec<Option<ChangeUser>> = server.state.read(|r| {
         let changes = request.users.iter().map(|new| change(&r.state, &request, new, validity));
         changes.collect::<Result<_, _>>()
@@ -83,7 +92,7 @@ pub(crate) async fn make(
         proposed().all(|change| chat.user_change_outcome(change).is_some()).then_some(Ok(()))
     };
     commit(server, &commands, outcome).await?;
-    server.state.read(|r| {
+    let answer = server.state.read(|r| {
         for (new, change) in request.users.iter().zip(&changes) {
             match change.as_ref().and_then(|change| r.state.user_change_outcome(change)) {
                 Some(Ok(())) => {}
@@ -92,8 +101,13 @@ pub(crate) async fn make(
             }
         }
         let warning = subscribed.warning(&r.state);
-        Ok(Answer { warning, ..Answer::done("the links are valid") }.with(linked))
-    })
+        let mut answer = Answer { warning, ..Answer::done("the links are valid") }.with(linked);
+        if let (true, [Some(only)]) = (request.reset, changes.as_slice()) {
+            reset_remarks(&r.state, only.user).for_each(|it| answer.warn(it));
+        }
+        Ok(answer)
+    })?;
+    Ok(if request.reset { naming_unapplied(&admin, answer).await } else { answer })
 }
 
 /// `None` if the user is left out.

@@ -9,6 +9,8 @@ use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
 use rustchat_chat::state::State;
+use rustchat_chat::users::factor::Factor;
+use rustchat_chat::users::login_policy::{FactorPolicy, LoginPolicy};
 use rustchat_store::check::Survey;
 use std::collections::BTreeSet;
 
@@ -42,6 +44,12 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
         "before you let users in, repeat the later commands: `rustchat events --kind admin --since \
          30d` lists them, from the servers that still have their disks"
             .to_owned(),
+        format!(
+            "second factors and the login policy are as of {at}, so replaced factors and used \
+             recovery codes work again. Check `rustchat login-policy`. Users with a second \
+             factor: {}",
+            names(active().filter(|user| user.account.factor.is_some()))
+        ),
     ];
     if active().any(User::awaits_password) {
         lines.push(format!(
@@ -98,6 +106,7 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
         lines
             .push("a replaced push key is in use again: run `rustchat push rotate-key`".to_owned());
     }
+    lines.extend(of_login_policy(old.meta().login_policy, restored.meta().login_policy));
     let was_distrusted = |id| old.link(id).is_some_and(|later| later.trust == Trust::Distrusted);
     for row in restored.rows() {
         match row {
@@ -116,6 +125,40 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
         lines.push(format!("team {} no longer exists; it was {}", team.name, members(old, team)));
     }
     lines
+}
+
+fn of_login_policy(later: LoginPolicy, restored: LoginPolicy) -> Vec<String> {
+    let mut lines = Vec::new();
+    if restored.second_factor < later.second_factor {
+        let who = if later.second_factor == FactorPolicy::Everyone { "all" } else { "operators" };
+        lines.push(format!(
+            "fewer users need a second factor: run `rustchat login-policy --second-factor {who}`"
+        ));
+    }
+    if restored.min_password_chars < later.min_password_chars {
+        lines.push(format!(
+            "shorter passwords are accepted again: run `rustchat login-policy \
+             --min-password-length {}`",
+            later.min_password_chars
+        ));
+    }
+    lines
+}
+
+/// How a user's second factor differs from the `later` one.
+fn of_factor(later: Option<&Factor>, restored: Option<&Factor>) -> Option<String> {
+    match (later, restored) {
+        (None, None) => None,
+        (Some(_), None) => Some("has no second factor, and must enrol again".to_owned()),
+        (Some(later), Some(restored)) if later.secret == restored.secret => {
+            let is_used = |hash: &&_| !later.recovery_hashes.contains(hash);
+            let used = restored.recovery_hashes.iter().filter(is_used).count();
+            (used > 0).then(|| format!("has used recovery codes that work again: {used}"))
+        }
+        (_, Some(_)) => {
+            Some("has an earlier second factor and its recovery codes again".to_owned())
+        }
+    }
 }
 
 fn of_team(old: &State, restored: &State, team: &Team) -> Vec<String> {
@@ -152,7 +195,9 @@ fn of_user(old: &State, user: &User) -> Vec<String> {
         (user.account.operator && !later.account.operator, "is an operator again"),
     ];
     let changes = changes.into_iter().filter(|(applies, _)| *applies);
-    changes.map(|(_, what)| format!("{name} {what}")).collect()
+    let factor = of_factor(later.account.factor.as_deref(), user.account.factor.as_deref());
+    let changes = changes.map(|(_, what)| what).chain(factor.as_deref());
+    changes.map(|what| format!("{name} {what}")).collect()
 }
 
 fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
@@ -200,6 +245,8 @@ mod tests {
     use rustchat_chat::push::Teams;
     use rustchat_chat::rooms::Switches;
     use rustchat_chat::rows::{Meta, Registration, UserStatus};
+    use rustchat_chat::secret::Secret;
+    use rustchat_chat::users::factor::TotpSecret;
 
     const CLUSTER: ClusterId = ClusterId([1; 16]);
 
@@ -258,6 +305,28 @@ mod tests {
         };
         state.load(Write::Teams(Teams { version: 1, teams }));
         state
+    }
+
+    #[test]
+    fn every_change_of_a_second_factor_is_named() {
+        let factor = |secret, codes: &[u8]| Factor {
+            secret: TotpSecret(Secret([secret; 20])),
+            enrolled_at_ms: 0,
+            last_step: codes.len() as u64,
+            recovery_hashes: codes.iter().map(|code| Secret([*code; 32])).collect(),
+            wrong: None,
+        };
+        let first = || Some(factor(1, &[1, 2, 3]));
+        let is_back = Some("has an earlier second factor and its recovery codes again");
+        for (later, restored, expected) in [
+            (first(), first(), None),
+            (first(), None, Some("has no second factor, and must enrol again")),
+            (Some(factor(1, &[2])), first(), Some("has used recovery codes that work again: 2")),
+            (Some(factor(2, &[4])), first(), is_back),
+            (None, first(), is_back),
+        ] {
+            assert_eq!(of_factor(later.as_ref(), restored.as_ref()).as_deref(), expected);
+        }
     }
 
     #[test]

@@ -31,6 +31,11 @@ pub struct AcceptedCode {
 }
 
 impl DeviceAccess {
+    /// Whether `added_by` was recorded. If so, `None` stands for a login with the password.
+    pub const fn has_origin(&self) -> bool {
+        self.announced_at_ms.is_some()
+    }
+
     /// The access of a device that is new at this time.
     pub(crate) const fn new(added_by: Option<DeviceId>, at_ms: u64) -> Self {
         let at_ms = Some(at_ms);

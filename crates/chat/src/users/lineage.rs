@@ -9,18 +9,22 @@ use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
-    /// The valid devices, tokens and links of any user that descend from this device, parents first.
-    /// Visits all devices, so apply does not call it.
-    pub fn descendants(&self, device: DeviceId) -> Vec<&Device> {
-        descendants_among(self.devices.values().map(|device| &device.row), device)
+    /// These devices, and all devices, tokens and links of any user that descend from them, revoked
+    /// or not. Visits all devices, so apply does not call it.
+    pub fn lineage(&self, roots: &BTreeSet<DeviceId>) -> BTreeSet<DeviceId> {
+        let found = descendants_among(self.devices.values().map(|device| &device.row), roots);
+        found.iter().map(|row| row.id).chain(roots.iter().copied()).collect()
     }
 
-    /// Like [`Self::descendants`], among the devices of the user who owns `asking`. That device and
+    /// The valid descendants of a device among those of the user who owns `asking`. That device and
     /// its own descendants are left out: a phone revokes the lost laptop that once linked it.
     pub fn descendants_for(&self, asking: DeviceId, device: DeviceId) -> Vec<&Device> {
         let Some(user) = self.owner(asking) else { return Vec::new() };
         let rows = self.devices_of(user).map(|device| &device.row);
-        descendants_among(rows.filter(|row| row.id != asking && row.hook().is_none()), device)
+        let rows = rows.filter(|row| row.id != asking && row.hook().is_none());
+        let mut found = descendants_among(rows, &BTreeSet::from([device]));
+        found.retain(|row| !row.revoked);
+        found
     }
 
     /// The user's tokens and links that these devices made, and that were never used.
@@ -74,23 +78,22 @@ impl State {
     }
 }
 
-/// Follows the chain through revoked devices too, and returns the valid ones.
+/// The rows that descend from these devices, parents first. Includes revoked ones.
 fn descendants_among<'a>(
     rows: impl Iterator<Item = &'a Device>,
-    root: DeviceId,
+    roots: &BTreeSet<DeviceId>,
 ) -> Vec<&'a Device> {
     let mut children: BTreeMap<DeviceId, Vec<&Device>> = BTreeMap::new();
-    for row in rows.filter(|row| row.id != root) {
+    for row in rows.filter(|row| !roots.contains(&row.id)) {
         if let Some(parent) = row.access.added_by {
             children.entry(parent).or_default().push(row);
         }
     }
-    let mut found = children.remove(&root).unwrap_or_default();
+    let mut found: Vec<_> = roots.iter().filter_map(|id| children.remove(id)).flatten().collect();
     let mut next = 0;
     while let Some(parent) = found.get(next).map(|row| row.id) {
         found.extend(children.remove(&parent).unwrap_or_default());
         next += 1;
     }
-    found.retain(|row| !row.revoked);
     found
 }

@@ -27,11 +27,16 @@ pub struct PasswordTooShort {
     pub min_chars: u32,
 }
 
+/// The length of a password, as the policy counts it.
+pub fn password_chars(password: &str) -> usize {
+    prepared(password).chars().count()
+}
+
 impl LoginPolicy {
     /// Checks a new password. Apply sees only hashes, so those who hash a password call this.
     pub fn check_password(&self, password: &str) -> Result<(), PasswordTooShort> {
         let min_chars = self.min_password_chars;
-        let is_long_enough = prepared(password).chars().count() >= min_chars as usize;
+        let is_long_enough = password_chars(password) >= min_chars as usize;
         is_long_enough.then_some(()).ok_or(PasswordTooShort { min_chars })
     }
 }

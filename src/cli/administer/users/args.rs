@@ -1,5 +1,6 @@
 //! Arguments of `rustchat user`.
 
+use super::sweep::point_in_time;
 use crate::cli::administer::values::OnOff;
 use clap::{Args, Subcommand};
 use rustchat_chat::name::UserName;
@@ -69,7 +70,8 @@ pub enum UserCommand {
         #[arg(value_name = "NEW", value_parser = UserName::fold)]
         new: UserName,
     },
-    /// Reset a user's password, print the new password, and log out their devices
+    /// Reset a user's password, print the new password, and log out their devices. Their second
+    /// factor is kept
     ResetPassword {
         #[command(flatten)]
         who: NamedArgs,
@@ -89,18 +91,12 @@ pub enum UserCommand {
     },
     /// List a user's devices, tokens and webhooks
     Devices(NamedArgs),
-    /// Log out one of a user's devices, or revoke a token or webhook
-    Revoke {
-        #[command(flatten)]
-        who: NamedArgs,
-        /// Label of the device, or at least the first 4 digits of its ID, as shown by
-        /// `user devices`
-        #[arg(value_name = "DEVICE", required_unless_present = "all")]
-        which: Option<String>,
-        /// Revoke all of the user's devices, tokens and webhooks
-        #[arg(long, conflicts_with = "which")]
-        all: bool,
-    },
+    /// Log out one of a user's devices, or revoke a token or webhook. With --everybody, revoke all
+    /// that were added recently
+    Revoke(RevokeArgs),
+    /// Remove a user's second factor and recovery codes. First verify that the request comes from
+    /// that user
+    ResetFactor(NamedArgs),
     /// Grant or revoke the operator role, which lets a user run admin commands from any machine
     Operator {
         #[command(flatten)]
@@ -126,6 +122,36 @@ pub enum UserCommand {
         #[arg(long, value_name = "DIR")]
         files: Option<PathBuf>,
     },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RevokeArgs {
+    /// Name of the user
+    #[arg(value_name = "NAME", value_parser = UserName::fold, required_unless_present = "everybody")]
+    pub name: Option<UserName>,
+    /// Label of the device, or at least the first 4 digits of its ID, as shown by `user devices`
+    #[arg(value_name = "DEVICE", required_unless_present_any = ["all", "everybody"])]
+    pub which: Option<String>,
+    /// Revoke all of the user's devices, tokens and webhooks
+    #[arg(long, conflicts_with = "which")]
+    pub all: bool,
+    /// Also revoke the devices, tokens, links and webhooks that the device has added, directly or
+    /// through other devices [default: list them, and ask in a terminal]
+    #[arg(long)]
+    pub with_descendants: bool,
+    /// Revoke the devices, tokens and login links that any user got since --added-since. Bots and
+    /// webhooks are only listed
+    #[arg(long, requires = "added_since", conflicts_with_all = ["name", "all", "with_descendants"])]
+    pub everybody: bool,
+    /// With --everybody: 6h or 2d (ago), '2027-01-05 14:30' (UTC) or 2027-01-05T15:30+01:00
+    #[arg(long, value_name = "TIME", value_parser = point_in_time)]
+    #[arg(requires = "everybody", conflicts_with = "name")]
+    pub added_since: Option<u64>,
+    /// With --everybody: show what would be revoked without changing anything
+    #[arg(long, requires = "everybody", conflicts_with = "name")]
+    pub dry_run: bool,
+    #[command(flatten)]
+    pub call: CallArgs,
 }
 
 #[derive(Clone, Debug, Args)]

@@ -10,12 +10,14 @@ mod links;
 mod listed_rooms;
 mod new_users;
 mod requests;
+mod revoke;
 mod sheet;
+mod sweep;
 mod tables;
 
 use super::print::{print_list, print_secret};
 use super::values::OnOff;
-use args::{NamedArgs, UserCommand};
+use args::{NamedArgs, RevokeArgs, UserCommand};
 use export::export;
 use requests::{conversations, description, devices, send};
 use rustchat_admin_api::leavers::{Access, LeftBehind};
@@ -77,10 +79,8 @@ pub(crate) async fn user(command: &UserCommand) -> Outcome {
         UserCommand::Disable(who) => return disable(who).await,
         UserCommand::Enable(who) => (who, Order::Enable {}),
         UserCommand::Rename { who, new } => (who, Order::Rename { name: new.to_string() }),
-        UserCommand::Revoke { who, all: true, .. } => (who, Order::RevokeAll {}),
-        UserCommand::Revoke { who, which, .. } => {
-            return revoke_one(who, which.clone().unwrap_or_default()).await;
-        }
+        UserCommand::Revoke(args) => return revoke(args).await,
+        UserCommand::ResetFactor(who) => (who, Order::ResetFactor {}),
         UserCommand::Emergency { who, mark } => (who, Order::Emergency { on: *mark == OnOff::On }),
         UserCommand::Operator { who, role } => (who, Order::Operator { on: *role == OnOff::On }),
     };
@@ -88,13 +88,15 @@ pub(crate) async fn user(command: &UserCommand) -> Outcome {
     print(who.call.json, &answer, &answer.text)
 }
 
-async fn revoke_one(who: &NamedArgs, device: String) -> Outcome {
-    let answer: Answer = send(who, Order::Revoke { device }).await?;
-    warn(
-        "any other devices stay logged in, and one machine can have several; if it is lost, \
-         use --all",
-    );
-    print(who.call.json, &answer, &answer.text)
+async fn revoke(args: &RevokeArgs) -> Outcome {
+    match (&args.name, args.added_since) {
+        (Some(name), _) => {
+            let who = NamedArgs { name: name.clone(), call: args.call.clone() };
+            revoke::run(&who, args.which.as_deref(), args.with_descendants).await
+        }
+        (None, Some(since_ms)) => sweep::run(&args.call, since_ms, args.dry_run).await,
+        (None, None) => Err(Failure::usage("name a user, or add --everybody --added-since TIME")),
+    }
 }
 
 async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
@@ -112,6 +114,13 @@ async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
         warn(&format!(
             "without a password or a valid link: {locked_out}. `rustchat user links --expired` \
              makes new links for them"
+        ));
+    }
+    let not_enrolled = users.0.iter().filter(|user| tables::must_enrol(user)).count();
+    if not_enrolled > 0 && !call.json {
+        warn(&format!(
+            "without the second factor that the login policy requires: {not_enrolled}. Ask them \
+             to enrol in their client"
         ));
     }
     let count = users.0.iter().filter_map(|user| absence(user, now, LONG_ABSENCE)).count();

@@ -7,9 +7,12 @@ use super::listed_rooms::Script;
 use super::{identities, leavers, links, listed_rooms, sheet};
 use crate::cli::administer::print::print_secret;
 use rustchat_admin_api::progress::Progress;
-use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest, UserEntry};
+use rustchat_admin_api::users::{
+    AddUsersQuery, AddUsersRequest, Added, LinkTarget, NewUserRequest, UserEntry,
+};
 use rustchat_admin_api::{ADD_USERS, Answer, Request};
 use rustchat_chat::limits;
+use rustchat_chat::users::login_policy::password_chars;
 use rustchat_chat::users::password::check_length;
 use rustchat_cli_core::codes::{new_code, password_link};
 use rustchat_cli_core::connection::api::ask;
@@ -23,6 +26,7 @@ use rustchat_cli_core::shared_args::AdminArgs;
 use rustchat_import::leavers::Plan;
 use rustchat_import::row::{Password, Problem, SkippedRow, UserRow};
 use rustchat_import::{Origin, Sheet};
+use rustchat_report::paging::list;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,6 +36,27 @@ const HASHED_AT_ONCE: usize = 25;
 const NAME_REMEDIES: &str = "--rename ADDRESS=NAME chooses a person's user name, --inactive ADDRESS \
     skips them, and --column user=TITLE takes all names from another column";
 
+/// What new users log in with.
+#[derive(Clone, Copy)]
+enum Secrets {
+    /// Links that are valid for this time.
+    Links(Duration),
+    Passwords {
+        /// In characters. The servers get only hashes, and cannot count them.
+        shortest: usize,
+    },
+}
+
+impl Secrets {
+    fn of(args: &ImportArgs, rows: &[UserRow]) -> Self {
+        if args.links {
+            return Self::Links(args.valid);
+        }
+        let given = rows.iter().filter_map(|row| row.password.given()).map(password_chars);
+        Self::Passwords { shortest: given.fold(password_chars(&new_code()), usize::min) }
+    }
+}
+
 pub(super) async fn add(args: &AddUserArgs) -> Outcome {
     let name = args.who.name.as_str();
     let call = &args.who.call;
@@ -40,8 +65,11 @@ pub(super) async fn add(args: &AddUserArgs) -> Outcome {
     check_length(&secret).map_err(|_| Failure::usage(Problem::Password))?;
     let full_name = args.full_name.as_deref().unwrap_or_default().trim();
     let user = hashed(name, full_name, &secret, args.link)?;
-    let Answer { text, fields, .. } =
-        send(&call.admin, &[user], args.link.then_some(args.valid), false).await?;
+    let secrets = match args.link {
+        true => Secrets::Links(args.valid),
+        false => Secrets::Passwords { shortest: password_chars(&secret) },
+    };
+    let Answer { text, fields, .. } = send(&call.admin, &[user], secrets, false).await?;
     if args.link {
         return links::print_link(&args.who, &text, &fields.target, &secret, args.valid);
     }
@@ -86,6 +114,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
             Some(added) => added,
             None => validate(args, &rows).await?,
         };
+        check_lengths(args, &rows, added.min_password_chars)?;
         report_plan(args, &rows, &added);
         cluster = Some(added);
     }
@@ -112,7 +141,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     }
     handout.prepare()?;
     for (index, batch) in users.chunks(limits::ADDED_USERS).enumerate() {
-        let sent = send(&args.call.admin, batch, args.links.then_some(args.valid), false).await;
+        let sent = send(&args.call.admin, batch, Secrets::of(args, &rows), false).await;
         if let Err(failure) = sent {
             let advice = if args.links {
                 "if `rustchat user list` shows these users, they have these links. The same import \
@@ -261,7 +290,26 @@ async fn validate(args: &ImportArgs, rows: &[UserRow]) -> Result<Added, Failure>
         ..NewUserRequest::default()
     };
     let users: Vec<_> = rows.iter().take(limits::ADDED_USERS).map(unhashed).collect();
-    Ok(send(&args.call.admin, &users, args.links.then_some(args.valid), true).await?.fields)
+    // The file's passwords are left to `check_lengths`, which can name the rows.
+    Ok(send(&args.call.admin, &users, Secrets::of(args, &[]), true).await?.fields)
+}
+
+/// Rejects the file if any of its passwords is shorter than the cluster's minimum.
+fn check_lengths(args: &ImportArgs, rows: &[UserRow], min_chars: u32) -> Result<(), Failure> {
+    let is_short = |row: &&UserRow| {
+        row.password.given().is_some_and(|password| password_chars(password) < min_chars as usize)
+    };
+    let short: Vec<_> = rows.iter().filter(is_short).map(|row| &row.name).collect();
+    if short.is_empty() {
+        return Ok(());
+    }
+    let text = format!(
+        "{}: nothing was changed, because these users' passwords have fewer than {min_chars} \
+         characters: {}. Empty their cells to get random passwords, or add --links",
+        args.file.display(),
+        list(short.iter().take(LISTED), short.len())
+    );
+    Err(Failure::text(Kind::Data, text))
 }
 
 /// Says what the import will do.
@@ -352,10 +400,14 @@ fn hashed(
 async fn send(
     admin: &AdminArgs,
     users: &[NewUserRequest],
-    links_valid: Option<Duration>,
+    secrets: Secrets,
     dry_run: bool,
 ) -> Result<Answer<Added>, Failure> {
-    let links_valid_s = links_valid.map(|valid| valid.as_secs());
+    let (links_valid_s, shortest_password) = match secrets {
+        Secrets::Links(valid) => (Some(valid.as_secs()), None),
+        Secrets::Passwords { shortest } => (None, Some(shortest)),
+    };
+    let path = Request::get(ADD_USERS, &AddUsersQuery { shortest_password }).path;
     let request = AddUsersRequest { users: users.to_vec(), links_valid_s, dry_run };
-    ask(admin, &Request::post(ADD_USERS, &request)).await
+    ask(admin, &Request::post(&path, &request)).await
 }

@@ -2,6 +2,7 @@
 
 use crate::cli::administer::print::{flags, minute, or_dash};
 use jiff::Timestamp;
+use rustchat_admin_api::revocation::Credential;
 use rustchat_admin_api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use rustchat_chat::rows::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
@@ -64,13 +65,42 @@ fn link_note(user: &UserEntry) -> Option<String> {
     })
 }
 
+pub(super) fn must_enrol(user: &UserEntry) -> bool {
+    is_active_person(user) && user.second_factor_required && user.second_factor.is_none()
+}
+
+fn factor_note(user: &UserEntry) -> Option<String> {
+    match &user.second_factor {
+        Some(_) => Some("has a second factor".to_owned()),
+        None => must_enrol(user).then(|| "needs a second factor".to_owned()),
+    }
+}
+
+fn factor_details(user: &UserEntry) -> Option<String> {
+    let Some(factor) = &user.second_factor else {
+        return must_enrol(user).then(|| "none, but required".to_owned());
+    };
+    Some(format!(
+        "since {} UTC; recovery codes left: {}; wrong codes in a row: {}",
+        minute(Some(&factor.enrolled_at)),
+        factor.recovery_codes,
+        factor.wrong_codes
+    ))
+}
+
+fn short_id(id: Option<&str>) -> String {
+    id.unwrap_or("-").chars().take(DEVICE_DIGITS).collect()
+}
+
 pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
     let now = Timestamp::now();
     let row = |user: &UserEntry| {
         let registered = minute(user.registered_at.as_deref());
         let seen = minute(user.seen_at.as_deref());
         let devices = user.devices.to_string();
-        let note = link_note(user).or_else(|| absence(user, now, LONG_ABSENCE)).unwrap_or_default();
+        let notes =
+            [link_note(user).or_else(|| absence(user, now, LONG_ABSENCE)), factor_note(user)];
+        let note = notes.into_iter().flatten().collect::<Vec<_>>().join("; ");
         [user.name.clone(), user.status.clone(), role(user), devices, registered, seen, note]
     };
     let titles = ["USER", "STATUS", "ROLE", "DEVICES", "REGISTERED", "LAST LOGIN (UTC)", "NOTE"];
@@ -79,17 +109,31 @@ pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
 
 pub(super) fn device_table(devices: &[DeviceEntry]) -> Vec<String> {
     let row = |device: &DeviceEntry| {
-        let id = device.id.chars().take(DEVICE_DIGITS).collect();
+        let id = short_id(Some(&device.id));
         let kind = format!("{} {}", device.kind, device.room.as_deref().unwrap_or(""));
         let status = if device.revoked { "revoked" } else { "valid" };
         let added = minute(device.added_at.as_deref());
         let seen = minute(device.seen_at.as_deref());
-        [id, kind, status.to_owned(), added, seen, or_dash(&device.label)]
+        let added_by = device.added_by.as_deref().map(|id| short_id(Some(id))).unwrap_or_default();
+        [id, kind, status.to_owned(), added, seen, or_dash(&device.label), added_by]
     };
     let mut sorted: Vec<_> = devices.iter().collect();
     sorted.sort_by_key(|device| (!device.revoked, &device.seen_at));
-    let titles = ["DEVICE", "KIND", "STATUS", "ADDED", "LAST LOGIN (UTC)", "LABEL"];
+    let has_parents = devices.iter().any(|device| device.added_by.is_some());
+    let added_by = if has_parents { "ADDED BY" } else { "" };
+    let titles = ["DEVICE", "KIND", "STATUS", "ADDED", "LAST LOGIN (UTC)", "LABEL", added_by];
     lay_out(titles.map(Column::fit), sorted.into_iter().rev().map(row))
+}
+
+pub(super) fn credential_table(credentials: &[Credential]) -> Vec<String> {
+    let row = |it: &Credential| {
+        let id = short_id(it.id.as_deref());
+        let granted = minute(Some(&it.granted_at));
+        let added_by = short_id(it.added_by.as_deref());
+        [it.user.clone(), id, it.kind.clone(), granted, added_by, or_dash(&it.label)]
+    };
+    let titles = ["USER", "DEVICE", "KIND", "SINCE (UTC)", "ADDED BY", "LABEL"];
+    lay_out(titles.map(Column::fit), credentials.iter().map(row))
 }
 
 pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<String> {
@@ -111,6 +155,7 @@ pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<Stri
     let optional = [
         user.subscriptions.map(|count| ("subscriptions", count.to_string())),
         last_drill(user).map(|drill| ("last drill (UTC)", drill)),
+        factor_details(user).map(|factor| ("second factor", factor)),
         link_note(user).map(|note| ("note", note)),
     ];
     let lines = lines.into_iter().chain(optional.into_iter().flatten());

@@ -55,7 +55,10 @@ fn a_revocation_cancels_unused_links_and_leaves_descendants_unless_asked() {
     world.revoke(1, 11, false);
     assert_eq!(world.valid(), [1, 12, 13, 22, 23]);
     world.revoke(1, 12, false);
-    assert_eq!(numbers(world.state.descendants(device(11))), [13, 23], "through a revoked device");
+    let lineage = world.state.lineage(&[device(11)].into());
+    let rows = lineage.iter().map(|id| &world.state.device(*id).unwrap().row);
+    let valid = rows.filter(|row| !row.revoked && row.id != device(11)).collect();
+    assert_eq!(numbers(valid), [13, 23], "through a revoked device");
     world.revoke(1, 11, true);
     assert_eq!(world.valid(), [1]);
 }
