@@ -57,12 +57,6 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
             names(active().filter(|user| user.awaits_password()))
         ));
     }
-    if !state.meta().push.key.0.is_empty() {
-        lines.push(format!(
-            "the push key is as of {at}. If you rotated it later, rotate it again. Devices that \
-             subscribed later get no push until their users open rustchat"
-        ));
-    }
     let paged = state.open_urgent().filter(|urgent| !urgent.is_drill);
     let senders: BTreeSet<_> =
         paged.filter_map(|urgent| state.owner(urgent.message.device)).collect();
