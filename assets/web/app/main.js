@@ -42,6 +42,8 @@ let homeScreen;
 let notifications;
 /** @type {import("./rare-part.js").UrgentBar | undefined} */
 let urgent;
+/** @type {import("./rare-part.js").SecurityBar | undefined} */
+let security;
 /** @type {"login" | "chat" | "stopped" | undefined} */
 let screen;
 /** The last alert of each conversation, until `notifications` has loaded. */
@@ -109,7 +111,7 @@ function drawChat(model) {
     return drawLoading(loading, chatPart);
   }
   if (screen === "login") {
-    login.end();
+    login.end(model);
     // Browsers may otherwise delete the data of a page that is rarely used.
     void navigator.storage?.persist();
   }
@@ -119,10 +121,13 @@ function drawChat(model) {
   earlyNews.clear();
   banner ??= new views.Banner(chat);
   shell ??= new views.Shell(chat, navigation);
-  arrange(root, [urgent?.element ?? [], banner.element, shell.element].flat());
+  security ??= rarePart.exports && new rarePart.exports.SecurityBar(chat);
+  const bars = [urgent?.element ?? [], banner.element, security?.element ?? []].flat();
+  arrange(root, [...bars, shell.element]);
   if (hasUpgrade) banner.upgrade = restart;
   banner.draw();
   shell.draw(model);
+  security?.draw(model);
 }
 
 /** Whether the user waits neither for a login nor for the messages of a conversation. */

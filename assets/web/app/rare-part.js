@@ -28,6 +28,8 @@ export { whomItRings } from "./model/urgent-draft.js";
 export { TargetChanged, shownNow, targetOfText } from "./model/urgent-target.js";
 export { drawAnswers } from "./ui/urgent/answers.js";
 export { UrgentBar } from "./ui/urgent/bar.js";
+export { SecurityBar } from "./ui/security/bar.js";
+export { enrolmentFields } from "./ui/security/enrolment.js";
 export { Push } from "./model/push.js";
 export { showPush } from "./ui/push/dialog.js";
 export { pushOffer } from "./ui/push/offer.js";

@@ -22,7 +22,9 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::MUST_PAGE)
     .union(ClientFeatures::INVITATIONS)
     .union(ClientFeatures::NEWEST_FIRST)
-    .union(ClientFeatures::PUBLIC_ROOMS);
+    .union(ClientFeatures::PUBLIC_ROOMS)
+    .union(ClientFeatures::SECOND_FACTOR)
+    .union(ClientFeatures::SECURITY_FEED);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
@@ -35,7 +37,8 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::PUSH)
     .union(ServerFeatures::PAGING)
     .union(ServerFeatures::THREADS)
-    .union(ServerFeatures::FULL_SEARCH);
+    .union(ServerFeatures::FULL_SEARCH)
+    .union(ServerFeatures::SECOND_FACTOR);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
@@ -54,6 +57,9 @@ const CODES: &[Refusal] = &[
     Refusal::NoSuchMessage,
     Refusal::NoEditsYet,
     Refusal::HistoryUnavailable,
+    Refusal::CodeNeeded,
+    Refusal::EnrolmentNeeded,
+    Refusal::PasswordTooShort,
 ];
 /// The page lacks the sentences of these refusals, so servers send them along.
 pub const EXPLAINED: &[Refusal] = {
@@ -84,8 +90,10 @@ const LIMITS: &[(&str, &dyn Display)] = &[
 /// Exports of a JavaScript module.
 pub fn constants() -> String {
     let features = FEATURES.iter_names().map(|(name, bit)| (name, format!("{}n", bit.bits())));
-    let refusals =
-        (1..).map_while(Refusal::from_code).filter(|refusal| !EXPLAINED.contains(refusal));
+    // Servers always send a text with the refusals about the login policy.
+    let is_explained =
+        |refusal: &Refusal| EXPLAINED.contains(refusal) || refusal.is_about_login_policy();
+    let refusals = (1..).map_while(Refusal::from_code).filter(|refusal| !is_explained(refusal));
     [
         export("VERSION", VERSION),
         export("PURPOSE_CHAT", Purpose::Chat.to_pb()),

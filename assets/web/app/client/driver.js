@@ -212,8 +212,8 @@ export class Driver {
     // The password is kept until the session is ready, since the device may have to be renewed.
     if (this.#credentials?.kind === "link") this.#credentials = undefined;
     if (this.#credentials?.kind === "register") {
-      const { name, password, keepsCopy } = this.#credentials;
-      this.#credentials = { kind: "password", name, password, keepsCopy };
+      const { name, password, factor, keepsCopy } = this.#credentials;
+      this.#credentials = { kind: "password", name, password, factor, keepsCopy };
     }
     let hasBegun = false;
     session.onChange = () => {

@@ -7,13 +7,17 @@ import { held } from "./outbox.js";
 import { isUnchanged } from "./servers.js";
 import * as storage from "./storage.js";
 
-/** @import { Authenticated, Welcome } from "../generated.js" */
+/** @import { Authenticated, FactorOffer, Welcome } from "../generated.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
 /** @import { Request } from "../protocol/codec.js" */
 /** @import { Device } from "./storage.js" */
 /**
- * @typedef {{kind: "password", name: string, password: string}
- *   | {kind: "register", name: string, password: string, invite: string}
+ * A code of the second factor. With the seed of an offer, the login also enrols that factor.
+ * @typedef {{code: string, seed?: Bytes}} Factor
+ */
+/**
+ * @typedef {{kind: "password", name: string, password: string, factor?: Factor}
+ *   | {kind: "register", name: string, password: string, invite: string, factor?: Factor}
  *   | {kind: "link", device: Bytes, secret: Bytes}} Proof
  */
 /** @typedef {{drafts: number, unsent: number}} Unfinished */
@@ -21,7 +25,16 @@ import * as storage from "./storage.js";
  * Asks whether the texts of the browser's previous user may be removed for the next one.
  * @typedef {(previous: string, next: string, texts: Unfinished) => Promise<boolean>} MayReplace
  */
-/** @typedef {Proof & {mayReplace?: MayReplace, keepsCopy?: boolean}} Credentials */
+/**
+ * Tells only the tab with the login form, since other tabs must not get an offer's secret.
+ * @typedef {object} FactorListener
+ * @property {(offer?: FactorOffer) => void} onNeeded With an offer, the user must enrol first.
+ * @property {() => void} onAccepted
+ */
+/**
+ * @typedef {Proof & {mayReplace?: MayReplace, keepsCopy?: boolean, listener?: FactorListener}}
+ *   Credentials
+ */
 /** @typedef {(attempt: Request) => Promise<Authenticated>} Ask */
 
 /** @returns {Promise<Device>} */
@@ -67,9 +80,13 @@ export async function logIn(device, credentials, welcome, ask) {
   }
   const key = device.keys?.publicKey;
   const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
-  const { mayReplace, keepsCopy = false, ...proof } = credentials;
-  const { user, name, token } = await prove(proof, deviceKey, ask);
+  const { mayReplace, keepsCopy = false, listener, ...proof } = credentials;
+  const { user, name, token } = await prove(proof, deviceKey, ask).catch((error) => {
+    if (hasCode(error, Code.CODE_NEEDED)) listener?.onNeeded();
+    throw error;
+  });
   if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
+  listener?.onAccepted();
   await storage.chooseCopy(keepsCopy);
   const loggedIn = { ...device, token, account: { user, name } };
   const previous = await storage.load("device");

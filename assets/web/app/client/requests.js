@@ -55,7 +55,8 @@ export class Requests {
    */
   onFrame(frame) {
     const [content] = Object.values(frame);
-    if (!content || !("request" in content)) return false;
+    // A pushed frame has the request 0.
+    if (!content || !("request" in content) || content.request === 0) return false;
     const pending = this.#open.get(content.request);
     if (frame.matches) {
       pending?.onPart?.(frame);

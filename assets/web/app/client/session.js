@@ -97,7 +97,8 @@ export class Session {
         if (!credentials) this.askEarly((frame) => this.request(frame));
       }
       for (;;) {
-        const { authenticated } = await this.#next();
+        const { authenticated, factorOffer } = await this.#next();
+        if (factorOffer) credentials?.listener?.onNeeded(factorOffer);
         if (authenticated) return authenticated;
       }
     });

@@ -37,6 +37,10 @@ export class Model {
   deleted = new Set();
   /** Warnings about mentions that no view has shown yet. @type {import("../generated.js").Unnotified[]} */
   unnotified = [];
+  /** Missing until a server has sent it in this session. @type {import("../generated.js").Security | undefined} */
+  security;
+  /** New recovery codes, until the user has saved them. Never stored. @type {string[] | undefined} */
+  unsavedRecoveryCodes;
 
   /**
    * @param {Omit<Device, "keys" | "token">} device
@@ -130,6 +134,7 @@ export class Model {
     this.#history = history;
     this.features = welcome.features;
     this.device = device;
+    this.security = undefined;
     this.#byId.clear();
     this.#earlyDetails.clear();
     this.people.online.clear();
@@ -166,6 +171,7 @@ export class Model {
       else this.#earlyDetails.set(details.conversation, details);
     }
     if (unnotified) this.unnotified.push(unnotified);
+    if (frame.security) this.security = frame.security;
     if (frame.skipped) this.#onSkipped(frame.skipped);
     if (push) this.onRuns(push.runs);
     for (const { conversation: id, user, read } of marked?.marks ?? []) {

@@ -7,6 +7,7 @@ import { copyChoice } from "./copy-choice.js";
 import { closeDialogs, confirm } from "./dialogs/dialog.js";
 import { confirmLogout, unfinishedInWords } from "./dialogs/logout.js";
 import { h } from "./dom.js";
+import { FactorStep } from "./login-factor.js";
 import { fragment } from "./navigation.js";
 import { NewPassword } from "./new-password.js";
 import { hasPasswordLink, passwordLink } from "./password-link.js";
@@ -64,6 +65,10 @@ export class LoginView {
   #newPassword = new NewPassword("Password", "password", () => this.#name.value);
   #invite = verbatimInput({ name: "invite" });
   #copy = copyChoice();
+  /** Takes the place of the fields once a server has asked for a code. @type {FactorStep | undefined} */
+  #step;
+  /** Those of a factor that this login has enrolled. @type {string[] | undefined} */
+  #recoveryCodes;
   #fields = h("div", { class: "fields" });
   #problem = h("div", { class: "problem", role: "alert" });
   #submit = h("button", { class: "button primary", name: "submit" });
@@ -107,6 +112,7 @@ export class LoginView {
     const link = fragment();
     this.#mode = link.has("device") ? "link" : link.has("invite") ? "register" : "password";
     this.#tried = undefined;
+    this.#step = undefined;
     this.#mistake = "";
     this.#invite.value = link.get("invite") ?? "";
     if (hasPasswordLink()) {
@@ -124,7 +130,11 @@ export class LoginView {
     this.#chat.onChange();
   }
 
-  end() {
+  /** @param {import("../model/model.js").Model} model */
+  end(model) {
+    model.unsavedRecoveryCodes = this.#recoveryCodes;
+    this.#recoveryCodes = undefined;
+    this.#step = undefined;
     this.#password.value = "";
     this.#name.value = "";
     this.#newPassword.clear();
@@ -139,14 +149,19 @@ export class LoginView {
     if (this.#isAsking && !isBusy) closeDialogs();
     // Password managers store the name only if it is in a field.
     this.#name.readOnly = mode === "welcome";
-    const heading = this.#fields.firstChild;
+    if (this.#chat.status.problem?.code === Code.PASSWORD_TOO_SHORT)
+      this.#newPassword.setPolicy(undefined);
+    const { firstChild, lastChild } = this.#fields;
+    const step = this.#step?.draw();
     const inputs = {
       name: this.#name,
       password: this.#password,
       newPassword: this.#newPassword.fields,
       invite: needsCode && this.#invite,
     };
-    render(this.#fields, { mode, ...inputs }, ({ mode, name, password, newPassword, invite }) => {
+    render(this.#fields, { mode, step, ...inputs }, (props) => {
+      const { mode, step, name, password, newPassword, invite } = props;
+      if (step) return step;
       const title = h("h1", {}, TEXTS[mode].title);
       if (mode === "welcome") return [title, field("Your user name", name), ...newPassword];
       if (mode === "link")
@@ -162,32 +177,42 @@ export class LoginView {
         isNew && invite && field("Invitation code", invite, "If you were given one."),
       ];
     });
-    if (this.#fields.firstChild !== heading) {
-      const all = [...this.#fields.querySelectorAll("input")];
-      (all.find(({ readOnly }) => !readOnly) ?? this.#submit).focus();
-    }
+    if (this.#fields.firstChild !== firstChild || this.#fields.lastChild !== lastChild)
+      this.#focusFirst();
+    this.#copy.element.hidden = step !== undefined;
     const problem = isBusy ? "" : this.#problemText();
     render(this.#problem, { problem }, ({ problem }) => [problem !== "" && foreign(problem)]);
     this.#submit.textContent = isBusy ? "One moment…" : TEXTS[mode].submit;
     this.#submit.ariaDisabled = String(isBusy);
     const more = {
       mode,
+      back: step && (() => this.#switchTo(mode)),
       unfinished: this.#unfinished,
       previous: this.#previous,
       change: () => this.#switchTo(mode === "password" ? "register" : "password"),
       remove: () => confirmLogout(this.#chat),
     };
-    render(this.#more, more, ({ mode, unfinished, previous, change, remove }) => [
-      button(TEXTS[mode].other, change, { class: "link-button", name: "switch" }),
-      mode === "password" &&
-        h("p", {}, "Forgot your password? Ask your administrator for a new link."),
-      unfinished !== "" &&
-        h("p", {}, `This browser keeps ${unfinished} until ${previous} logs in again.`),
-      previous !== "" &&
-        button("Remove the previous account from this browser", remove, {
-          class: "link-button",
-        }),
-    ]);
+    render(this.#more, more, ({ mode, back, unfinished, previous, change, remove }) =>
+      back
+        ? [button("Back", back, { class: "link-button" })]
+        : [
+            button(TEXTS[mode].other, change, { class: "link-button", name: "switch" }),
+            mode === "password" &&
+              h("p", {}, "Forgot your password? Ask your administrator for a new link."),
+            unfinished !== "" &&
+              h("p", {}, `This browser keeps ${unfinished} until ${previous} logs in again.`),
+            previous !== "" &&
+              button("Remove the previous account from this browser", remove, {
+                class: "link-button",
+              }),
+          ],
+    );
+  }
+
+  #focusFirst() {
+    if (this.#step) return this.#step.focus();
+    const all = [...this.#fields.querySelectorAll("input")];
+    (all.find(({ readOnly }) => !readOnly) ?? this.#submit).focus();
   }
 
   /** A login that waits for a majority can be replaced, for example to correct the password. */
@@ -207,6 +232,8 @@ export class LoginView {
     if (loginDelay)
       return `${loginDelay} This device cannot log in yet. Keep this page open: it logs in when enough servers are back.`;
     if (!problem || (this.#tried ?? "password") !== this.#mode) return "";
+    // The step for the second factor says what to do.
+    if (problem.code === Code.CODE_NEEDED || problem.code === Code.ENROLMENT_NEEDED) return "";
     if (problem.code === Code.INVITATION_NEEDED)
       return "New users need an invitation. Ask an administrator for a link.";
     if (problem.code === Code.DEVICE_TAKEN && this.#mode === "link")
@@ -220,8 +247,9 @@ export class LoginView {
     return isSpent ? "This link is used or has expired. Make a new one." : problem.text;
   }
 
-  /** @param {Credentials["kind"]} mode */
+  /** @param {keyof typeof TEXTS} mode */
   #switchTo(mode) {
+    this.#step = undefined;
     this.#mode = mode;
     this.#mistake = "";
     this.#chat.onChange();
@@ -231,10 +259,12 @@ export class LoginView {
     if (this.#isLinkCut()) return;
     // Servers take a password link as an invitation.
     const kind = this.#mode === "welcome" ? "register" : this.#mode;
+    const step = this.#step;
     const typed = {
       name: this.#name.value.trim(),
       password: kind === "register" ? this.#newPassword.read() : this.#password.value,
       invite: this.#invite.value.trim(),
+      factor: step?.read(),
     };
     const credentials = kind === "link" ? deviceLink() : { kind, ...typed };
     if (!credentials || this.#isBusy()) return;
@@ -243,6 +273,10 @@ export class LoginView {
       ...credentials,
       mayReplace: this.#mayReplace,
       keepsCopy: this.#copy.input.checked,
+      listener: {
+        onNeeded: (offer) => (this.#step = new FactorStep(offer)),
+        onAccepted: () => (this.#recoveryCodes = step?.offer?.recoveryCodes),
+      },
     });
   }
 

@@ -11,6 +11,8 @@ const LEAST_CHARACTERS = 8;
 export class NewPassword {
   #inputs;
   #userName;
+  /** Missing if the cluster requires more than LEAST_CHARACTERS, but has not said how many. @type {number | undefined} */
+  #least = LEAST_CHARACTERS;
   #hint = h("small", { "aria-live": "polite" });
   #show = h("input", { name: "show", type: "checkbox", change: () => this.#setType() });
 
@@ -36,11 +38,17 @@ export class NewPassword {
     ];
   }
 
+  /** @param {number | undefined} least The cluster's minimum length; missing if it is unknown. */
+  setPolicy(least) {
+    this.#least = least === undefined ? undefined : Math.max(least, LEAST_CHARACTERS);
+    this.#drawHint();
+  }
+
   /** Throws if the user must correct it. Otherwise hides it, so that nothing takes it for text. */
   read() {
     const [password, repeated] = this.#inputs.map(({ value }) => preparedPassword(value));
-    if ([...password].length < LEAST_CHARACTERS)
-      throw new Error(`this password is too short: use at least ${LEAST_CHARACTERS} characters`);
+    if (this.#least && [...password].length < this.#least)
+      throw new Error(`this password is too short: use at least ${this.#least} characters`);
     if (password !== repeated) throw new Error("the two passwords differ: type them again");
     this.#hide();
     return password;
@@ -55,9 +63,9 @@ export class NewPassword {
   #drawHint() {
     const { value } = this.#inputs[0];
     const reason = [...value].length >= LEAST_CHARACTERS && weakness(value, this.#userName());
-    const text = reason
-      ? `This password is weak: ${reason}. Four unrelated words are hard to guess.`
-      : `At least ${LEAST_CHARACTERS} characters.`;
+    const advice = "Four unrelated words are hard to guess.";
+    const rule = this.#least ? `At least ${this.#least} characters.` : advice;
+    const text = reason ? `This password is weak: ${reason}. ${advice}` : rule;
     this.#hint.classList.toggle("weak", Boolean(reason));
     // A screen reader would repeat the text at each key.
     if (this.#hint.textContent !== text) this.#hint.textContent = text;

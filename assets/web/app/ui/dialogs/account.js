@@ -1,15 +1,15 @@
-// The user's account: profile, password, devices, reachable servers, and logout.
+// The user's account: profile, password, second factor, devices, reachable servers, and logout.
 
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
 import { offduty } from "../../commands/duty.js";
 import { Feature } from "../../protocol/codes.js";
-import { preparedPassword } from "../../text/password.js";
 import { copyChoice } from "../copy-choice.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
-import { NewPassword } from "../new-password.js";
 import { showPush } from "../push/dialog.js";
+import { changePassword } from "../security/change-password.js";
+import { followFactor } from "../security/factor.js";
 import { toast } from "../toast.js";
 import { button, field, verbatimInput } from "../widgets.js";
 import { showAddPhone } from "./add-phone.js";
@@ -35,29 +35,6 @@ const KEYS = [
   ],
   ["Esc", "back to the input"],
 ];
-
-/** @param {Chat} chat */
-function changePassword(chat) {
-  const old = h("input", {
-    name: "old",
-    type: "password",
-    autocomplete: "current-password",
-    required: true,
-    autofocus: true,
-  });
-  const fresh = new NewPassword("New password", "new", () => chat.model?.myName ?? "");
-  const keep = h("input", { name: "keep", type: "checkbox" });
-  const change = async () => {
-    const passwords = { old: preparedPassword(old.value), new: fresh.read() };
-    await chat.client.request({ changePassword: { ...passwords, keepDevices: keep.checked } });
-  };
-  const others = h("label", { class: "check" }, keep, "Keep my other devices logged in");
-  openForm(
-    "Change the password",
-    [field("Present password", old), ...fresh.fields, others, submit("Change password")],
-    change,
-  );
-}
 
 /** @type {(chat: Chat, model: import("../../model/model.js").Model) => void} */
 function goOffDuty(chat, model) {
@@ -109,6 +86,7 @@ export function showAccount(chat) {
     dialog.attempt(async () => chat.copy?.choose(copy.input.checked)),
   );
   const devices = h("ul", { class: "entries" });
+  const factor = model.supports(Feature.SECOND_FACTOR) && h("div", { class: "factor" });
   const servers = h("ul", { class: "entries" });
   const keys = h(
     "dl",
@@ -126,6 +104,7 @@ export function showAccount(chat) {
     h("h3", {}, "Devices"),
     button("Add your phone", () => showAddPhone(chat, reloadDevices), { class: "button primary" }),
     devices,
+    factor,
     h("h3", {}, "This browser"),
     button("Push notifications", () => showPush(chat)),
     copy.element,
@@ -135,13 +114,14 @@ export function showAccount(chat) {
     h(
       "div",
       { class: "buttons" },
-      button("Change password", () => changePassword(chat)),
+      button("Change password", () => changePassword(chat, reloadDevices)),
       button("Log out", () => confirmLogout(chat)),
     ),
   ]);
   /** @type {() => Promise<void>} */
   const reloadDevices = () => dialog.attempt(() => listDevices(chat, devices, dialog.attempt));
   dialog.follow(() => (copy.input.checked = chat.copy?.choice === "on"));
+  if (factor) followFactor(chat, factor, dialog);
   void reloadDevices();
   void dialog.attempt(() => listServers(servers, model.device));
 }

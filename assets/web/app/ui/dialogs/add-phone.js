@@ -2,34 +2,27 @@
 
 import * as storage from "../../client/storage.js";
 import { Pairing, addressForPhone, isLoopback } from "../../model/pairing.js";
-import { Feature, disconnected } from "../../protocol/codes.js";
+import { Code, Feature, disconnected, hasCode } from "../../protocol/codes.js";
+import { codeField } from "../code-field.js";
 import { h } from "../dom.js";
 import { icon } from "../icons.js";
+import { qrCode } from "../qr-code.js";
 import { render } from "../render.js";
 import { copyText } from "../toast.js";
-import { button, outline } from "../widgets.js";
-import { openDialog } from "./dialog.js";
+import { button } from "../widgets.js";
+import { form, openDialog, submit } from "./dialog.js";
 
-/** @import { DeviceLink } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
 
-/** Scanners need this many light modules around the code. */
-const QUIET_ZONE = 4;
 const SECOND_MS = 1000;
+const ENROL_FIRST =
+  "your administrator requires a second factor: close this, and choose “Set up a second factor” first";
 
-/** @param {DeviceLink} link */
-function qrCode({ qr, qrWidth }) {
-  const side = qrWidth + 2 * QUIET_ZONE;
-  const modules = Array.from(qr, (isDark, at) =>
-    isDark ? `M${at % qrWidth} ${Math.floor(at / qrWidth)}h1v1h-1z` : "",
-  );
-  const svg = outline(modules.join(""));
-  svg.setAttribute("viewBox", `${-QUIET_ZONE} ${-QUIET_ZONE} ${side} ${side}`);
-  return h("div", { class: "qr", role: "img", "aria-label": "QR code of the link" }, svg);
-}
-
-/** @param {Chat} chat */
-async function newPairing(chat) {
+/**
+ * @param {Chat} chat
+ * @param {string} code Of the second factor; empty until a server has asked for it.
+ */
+async function newPairing(chat, code) {
   const url = addressForPhone(location.origin, (await storage.load("urls")) ?? []);
   if (!chat.status.server) throw disconnected();
   if (!chat.model?.supports(Feature.FAVOURITES)) {
@@ -37,7 +30,7 @@ async function newPairing(chat) {
       `this server is too old to make a code. Open ${url} on your phone, and log in with your password`,
     );
   }
-  const { deviceLink } = await chat.commit({ newDeviceLink: { url } });
+  const { deviceLink } = await chat.commit({ newDeviceLink: { url, code } });
   if (!deviceLink) throw new Error("the server has made no code: try again");
   return new Pairing(chat.client, deviceLink);
 }
@@ -99,8 +92,21 @@ export function showAddPhone(chat, onDevicesChanged) {
   let wanted = new AbortController();
   const timer = h("small", { role: "timer" });
   const content = h("div", { class: "pairing", tabindex: -1 });
-  const dialog = openDialog("Add your phone", [content], "small");
-  const renew = async () => {
+  const factor = codeField("Code of your second factor");
+  const factorForm = form(() => renew(factor.input.value), factor.element, submit("Continue"));
+  factorForm.className = "stack";
+  factorForm.hidden = true;
+  const dialog = openDialog("Add your phone", [factorForm, content], "small");
+  /** @param {boolean} isShown */
+  const askForCode = (isShown) => {
+    const hadFocus = factorForm.contains(document.activeElement);
+    factorForm.hidden = !isShown;
+    content.hidden = isShown;
+    factor.input.value = "";
+    if (isShown) factor.input.focus();
+    else if (hadFocus) content.focus();
+  };
+  const renew = async (code = "") => {
     if (isAsking) return;
     if (shown) shown.pairing.isCopied = false;
     wanted.abort();
@@ -109,8 +115,14 @@ export function showAddPhone(chat, onDevicesChanged) {
     isAsking = true;
     draw();
     await dialog.attempt(async () => {
-      const pairing = await newPairing(chat);
-      shown = { pairing, code: qrCode(pairing.link) };
+      factor.input.select();
+      const pairing = await newPairing(chat, code).catch((/** @type {unknown} */ error) => {
+        if (hasCode(error, Code.ENROLMENT_NEEDED)) throw new Error(ENROL_FIRST);
+        if (!hasCode(error, Code.CODE_NEEDED)) throw error;
+      });
+      askForCode(!pairing);
+      if (!pairing) return;
+      shown = { pairing, code: qrCode(pairing.link, "QR code of the link") };
       void pairing.watch(signal).then(draw).then(onDevicesChanged);
     });
     isAsking = false;
@@ -125,7 +137,7 @@ export function showAddPhone(chat, onDevicesChanged) {
   const draw = () => {
     const { pairing, code } = shown ?? {};
     const state = pairing?.state ?? (isAsking ? "asking" : "failed");
-    const actions = { copy, renew, close: dialog.close };
+    const actions = { copy, renew: () => renew(), close: dialog.close };
     timer.textContent = pairing ? validity(pairing) : "";
     render(content, { state, link: pairing?.link.link ?? "", code, timer, actions }, pairingView);
   };

@@ -1,14 +1,14 @@
-// The user's devices, in the dialog of their account.
+// The user's devices, in the dialog of their account and in one of their own.
 
 import { hex } from "../../protocol/bytes.js";
 import { fill, h } from "../dom.js";
+import { changePassword } from "../security/change-password.js";
 import { button, field, foreign, time } from "../widgets.js";
-import { confirm, openForm, submit } from "./dialog.js";
+import { openDialog, openForm, submit } from "./dialog.js";
+import { confirmRevocation, deviceLabel } from "./revoke.js";
 
 /** @import { DeviceInfo } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
-
-const SHORT_ID_DIGITS = 12;
 
 /**
  * @param {Chat} chat
@@ -22,19 +22,16 @@ export async function listDevices(chat, list, attempt) {
     client.request({ askDeviceNames: {} }),
   ]);
   const names = new Map(deviceNames?.devices.map(({ device, name }) => [hex(device), name]));
+  const nameOf = (/** @type {DeviceInfo["id"]} */ id) =>
+    deviceLabel({ id, name: names.get(hex(id)) });
+  const devices = deviceList?.devices.filter(({ revoked }) => !revoked) ?? [];
+  const newIds = new Set(chat.model?.security?.newDevices.map(({ id }) => hex(id)));
   const reload = () => listDevices(chat, list, attempt);
 
   /** @param {DeviceInfo} device */
-  const item = ({ id, own, seenAtMs }) => {
-    const name = names.get(hex(id)) ?? hex(id).slice(0, SHORT_ID_DIGITS);
-    const revoke = async () => {
-      const effect =
-        "This logs out one device, but a computer can have several. " +
-        "If the computer is lost, change your password to log out all of them.";
-      if (!(await confirm(`Log out ${name}?`, effect, "Log it out"))) return;
-      await client.request({ revoke: { device: id } });
-      await reload();
-    };
+  const item = ({ id, own, seenAtMs, addedBy }) => {
+    const name = nameOf(id);
+    const revoke = () => confirmRevocation(chat, { id, name }, () => attempt(reload));
     const rename = () => {
       const input = h("input", {
         name: "name",
@@ -55,10 +52,18 @@ export async function listDevices(chat, list, attempt) {
       : seenAtMs
         ? ["Last login ", time(Number(seenAtMs), "date")]
         : ["Never used"];
+    const mark = newIds.has(hex(id)) && h("mark", { class: "new-device" }, "New");
+    const title = h(
+      "span",
+      { class: "title" },
+      h("strong", {}, foreign(name)),
+      h("small", {}, mark, mark && " ", ...seen),
+      addedBy.length > 0 && h("small", {}, "Added by ", foreign(nameOf(addedBy))),
+    );
     return h(
       "li",
       {},
-      h("span", { class: "title" }, h("strong", {}, foreign(name)), h("small", {}, ...seen)),
+      title,
       button("Rename", rename, {
         class: "link-button",
         name: `rename ${name}`,
@@ -72,5 +77,22 @@ export async function listDevices(chat, list, attempt) {
         }),
     );
   };
-  fill(list, ...(deviceList?.devices.filter(({ revoked }) => !revoked).map(item) ?? []));
+  fill(list, ...devices.map(item));
+}
+
+/** @param {Chat} chat */
+export function showDevices(chat) {
+  const list = h("ul", { class: "entries" });
+  /** @type {() => Promise<void>} */
+  const reload = () => dialog.attempt(() => listDevices(chat, list, dialog.attempt));
+  const dialog = openDialog("Your devices", [
+    h("p", {}, "If you do not recognise a device, change your password. That logs out all others."),
+    list,
+    h(
+      "div",
+      { class: "buttons" },
+      button("Change password", () => changePassword(chat, reload)),
+    ),
+  ]);
+  void reload();
 }
