@@ -5,6 +5,7 @@
 pub(crate) mod accounts;
 pub mod arbitrary;
 pub mod attributes;
+mod factors;
 mod files;
 pub mod links;
 pub mod rooms;
@@ -88,7 +89,8 @@ pub fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
 }
 
 fn command(rng: &mut StdRng, state: &State) -> Command {
-    match rng.random_range(0..69) {
+    match rng.random_range(0..73) {
+        69.. => factors::command(rng, state),
         0..3 => Command::Register(register(rng)),
         3 => Command::AddDevice(AddDevice {
             user: links::anyone(rng),
@@ -111,7 +113,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             device: device(rng.random_range(0..9)),
             by: session(rng, state),
             change: ChangeId([1; 16]),
-            with_descendants: false,
+            with_descendants: rng.random(),
         }),
         12 => Command::SetRegistration(
             *[Registration::Open, Registration::Open, Registration::Invite, Registration::Closed]
@@ -136,7 +138,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
         24..34 => rooms::change(rng, state),
         50..55 => Command::Account(accounts::command(rng, state)),
         55..59 => attributes::command(rng, state),
-        59.. => files::command(rng, state),
+        59..69 => files::command(rng, state),
         _ => Command::Send(send(rng, state)),
     }
 }

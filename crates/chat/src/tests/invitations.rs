@@ -45,6 +45,11 @@ fn start() -> State {
 fn result(state: &mut State, at_ms: u64, command: Command) -> Result<u64, Refusal> {
     match &state.apply(at_ms, &[command]).events[..] {
         [Event::PersonChanged { .. }, Event::Attached { epoch, .. }]
+        | [
+            Event::PersonChanged { .. },
+            Event::SecurityChanged { .. },
+            Event::Attached { epoch, .. },
+        ]
         | [Event::Attached { epoch, .. }] => Ok(*epoch),
         [Event::DeviceRefused { refusal, .. }] => Err(*refusal),
         other => panic!("{other:?}"),

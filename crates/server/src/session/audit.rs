@@ -3,7 +3,7 @@
 use super::Session;
 use super::audit_note::AuditNote;
 use super::change_audit::describe;
-use super::login_attempt::{LoginAttempt, LoginResult};
+use super::login_attempt::{FactorUse, LoginAttempt, LoginResult};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::ChangeId;
 use rustchat_chat::name::UserName;
@@ -42,27 +42,16 @@ impl Session {
         self.claimed_name = UserName::fold(name).ok();
     }
 
-    pub(super) fn record_login(&mut self, user: String, result: LoginResult) {
+    pub(super) fn record_login(&mut self, user: String, result: LoginResult, factor: FactorUse) {
         self.claimed_name = None;
         let device = self.phase.account().map(|own| own.device);
-        let user_id = self.phase.account().map(|own| own.user);
-        let has_enrolled = self.context.state.read(|r| {
-            let enrolled_at_ms = r.state.factor_of(user_id?)?.enrolled_at_ms;
-            Some(r.state.device(device?)?.row.seen_at_ms == enrolled_at_ms)
-        });
-        let has_enrolled = has_enrolled == Some(true) && !matches!(result, LoginResult::ReadOnly);
-        self.audit_notes.push(AuditNote::Login(LoginAttempt {
-            user,
-            device,
-            has_enrolled,
-            result,
-        }));
+        self.audit_notes.push(AuditNote::Login(LoginAttempt { user, device, factor, result }));
     }
 
     pub(super) fn record_failed_login(&mut self, result: LoginResult) {
         let exists =
             |name: &&UserName| self.context.state.read(|r| r.state.user_named(name).is_some());
         let user = self.claimed_name.as_ref().filter(exists).map(ToString::to_string);
-        self.record_login(user.unwrap_or_default(), result);
+        self.record_login(user.unwrap_or_default(), result, FactorUse::None);
     }
 }

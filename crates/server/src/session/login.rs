@@ -1,7 +1,7 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
 use super::factor::read_code;
-use super::login_attempt::LoginResult;
+use super::login_attempt::{FactorUse, LoginResult};
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
 use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
 use crate::state_reader::AppliedState;
@@ -527,13 +527,21 @@ impl Session {
         }
         let token = login.token;
         let name = login.name.as_str().to_owned();
-        self.finish_login(Account { user, device, epoch }, name, token, login.result);
+        let factor = FactorUse::of(&login.command);
+        self.finish_login(Account { user, device, epoch }, name, token, login.result, factor);
     }
 
-    fn finish_login(&mut self, account: Account, name: String, token: Bytes, result: LoginResult) {
+    fn finish_login(
+        &mut self,
+        account: Account,
+        name: String,
+        token: Bytes,
+        result: LoginResult,
+        factor: FactorUse,
+    ) {
         let Account { user, device, epoch } = account;
         self.phase = Phase::Authenticated(account);
-        self.record_login(name.clone(), result);
+        self.record_login(name.clone(), result, factor);
         self.out.push(Output::FinishLogin { user, device, epoch });
         self.send(Reply::Authenticated { user, name, token });
     }
@@ -597,7 +605,14 @@ impl Session {
                         state: &r.state,
                     });
                 });
-                self.finish_login(account, proof.name.clone(), Bytes::new(), LoginResult::ReadOnly);
+                let name = proof.name.clone();
+                self.finish_login(
+                    account,
+                    name,
+                    Bytes::new(),
+                    LoginResult::ReadOnly,
+                    FactorUse::None,
+                );
             }
             Err(refusal) => self.refuse_login(refusal, ""),
         }

@@ -1,8 +1,10 @@
 //! The result of a login, as an entry of the audit trail.
 
 use crate::audit::Entry;
+use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::users::factor::{Code, GivenCode, LoginProof};
 use std::net::IpAddr;
 
 #[derive(Clone, Copy, Debug)]
@@ -18,14 +20,39 @@ pub(super) enum LoginResult {
     Deferred,
 }
 
+/// What a login presented of the second factor.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum FactorUse {
+    None,
+    Code,
+    RecoveryCode,
+    Enrolment,
+}
+
+impl FactorUse {
+    pub(super) const fn of(login: &Command) -> Self {
+        let proof = match login {
+            Command::Register(register) => &register.proof,
+            Command::AddDevice(add) => &add.proof,
+            Command::Account(AccountCommand::ChoosePassword(choice)) => &choice.login.proof,
+            _ => return Self::None,
+        };
+        match proof {
+            LoginProof::None | LoginProof::DeviceLink => Self::None,
+            LoginProof::Code(GivenCode { code: Code::Totp(_), .. }) => Self::Code,
+            LoginProof::Code(GivenCode { code: Code::Recovery(_), .. }) => Self::RecoveryCode,
+            LoginProof::Enrolment(_) => Self::Enrolment,
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct LoginAttempt {
     /// Empty unless the account exists: people type passwords in place of names.
     pub(super) user: String,
     /// Set if the login succeeded.
     pub(super) device: Option<DeviceId>,
-    /// The login set up a second factor.
-    pub(super) has_enrolled: bool,
+    pub(super) factor: FactorUse,
     pub(super) result: LoginResult,
 }
 
@@ -43,8 +70,13 @@ impl LoginAttempt {
                 return Entry::refused(self.user, from, via, "too many attempts");
             }
         };
-        let enrolment = if self.has_enrolled { ", and set up a second factor" } else { "" };
+        let factor = match self.factor {
+            FactorUse::None => "",
+            FactorUse::Code => ", and gave a code",
+            FactorUse::RecoveryCode => ", and gave a recovery code",
+            FactorUse::Enrolment => ", and set up a second factor",
+        };
         let entry = Entry::login(self.user, from, via).with_device(self.device);
-        entry.with_text(format!("{what}{enrolment}"))
+        entry.with_text(format!("{what}{factor}"))
     }
 }

@@ -125,7 +125,9 @@ fn older_clients_get_a_substitute_for_each_refusal_with_an_unknown_code() {
 fn released_clients_know_each_refusal_that_they_get() {
     for refusal in (1..).map_while(Refusal::from_code) {
         assert_eq!(known_refusal(refusal, ClientFeatures::all()), refusal);
-        let known = known_refusal(refusal, ClientFeatures::all() - ClientFeatures::PUSH);
+        let before_factors = ClientFeatures::all() - ClientFeatures::SECOND_FACTOR;
+        assert!(known_refusal(refusal, before_factors).code() <= 62, "{refusal:?}");
+        let known = known_refusal(refusal, before_factors - ClientFeatures::PUSH);
         assert!(known.code() <= 48, "{refusal:?}");
         assert_eq!(known.is_temporary(), refusal.is_temporary());
     }
