@@ -101,6 +101,7 @@ mod rooms_scripts;
 mod screen;
 mod search;
 mod search_index;
+mod second_factor;
 mod send;
 mod service;
 mod settings;
