@@ -2,6 +2,7 @@
 //! the logins that are not in the log.
 
 use rustchat_chat::command::Command;
+use rustchat_chat::event::Event;
 use rustchat_chat::ids::{LogIndex, NodeId, UserId};
 use rustchat_chat::rows::Write;
 use rustchat_chat::state::State;
@@ -12,6 +13,7 @@ pub struct AppliedEntry<'a> {
     pub index: LogIndex,
     pub commands: &'a [Command],
     pub writes: &'a [Write],
+    pub events: &'a [Event],
     /// The state after the entry.
     pub state: &'a State,
 }

@@ -108,6 +108,7 @@ impl Replica {
                 index,
                 commands: &commands,
                 writes: &applied.writes,
+                events: &applied.events,
                 state: &r.state,
             }));
             linked = applied.events.iter().any(|event| matches!(event, Event::Linked { .. }));

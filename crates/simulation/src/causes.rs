@@ -48,7 +48,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::RemoveDevice(_) => Cause::User(UserOp::RevokeDevice),
         Command::SetPassword(_) => Cause::User(UserOp::ChangePassword),
         Command::SetRegistration(_) => Cause::Admin(AdminOp::Registration),
-        Command::SetLoginPolicy(_) => Cause::Routine("LoginPolicy"),
+        Command::SetLoginPolicy(_) => Cause::Admin(AdminOp::SecondFactor),
         Command::SetBackupRecipients(_) | Command::SetBackupCopying { .. } => {
             Cause::Routine("BackupJob")
         }
@@ -166,7 +166,7 @@ const fn of_account(command: &AccountCommand) -> Cause {
         }
         AccountCommand::AddUsers(_) => Cause::Admin(AdminOp::AddUsers),
         AccountCommand::ChoosePassword(_) => Cause::Admin(AdminOp::PasswordLink),
-        AccountCommand::ChangeFactor(_) => Cause::Routine("ChangeFactor"),
+        AccountCommand::ChangeFactor(_) => Cause::Admin(AdminOp::SecondFactor),
         AccountCommand::Erase(_) => Cause::Admin(AdminOp::Erase),
         AccountCommand::RevokeInvitation(_) => Cause::Admin(AdminOp::RevokeInvitation),
         AccountCommand::AddToken(_)
@@ -180,9 +180,8 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::Rename(_) => AdminOp::RenameUser,
             UserAction::ResetWithLink { .. } => AdminOp::PasswordLink,
             UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
-            UserAction::Revoke(_) | UserAction::ResetFactor | UserAction::CancelPasswordLink => {
-                AdminOp::RevokeDevices
-            }
+            UserAction::ResetFactor => AdminOp::SecondFactor,
+            UserAction::Revoke(_) | UserAction::CancelPasswordLink => AdminOp::RevokeDevices,
             UserAction::SetOperator(_)
             | UserAction::SetEmergency(_)
             | UserAction::SetIdentity(_) => AdminOp::Operator,

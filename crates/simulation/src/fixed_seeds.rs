@@ -82,6 +82,23 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] = &[
     seed("migration", "general", 81).features(&[Files]).faults(&[Migration]),
     seed("lost_disk", "general", 102).features(&[Push]).faults(&[LoseDisk]),
     seed("core_recovery", "general", 923).features(&[PasswordLinks]).faults(&[Recover, Outage]),
+    seed("core_second_factor", "general", 121)
+        .features(&[SecondFactor])
+        .faults(&[Kill, Partition, WrongClock])
+        .events(&[
+            "second-factor:Enrolled",
+            "second-factor:EnrolledAtLogin",
+            "second-factor:CodeNeeded",
+            "second-factor:WrongCode",
+            "second-factor:CodeUsed",
+            "second-factor:CodeDelayed",
+            "second-factor:Retried",
+            "second-factor:Known",
+            "second-factor:Reset",
+        ]),
+    seed("second_factor_restores", "general", 923)
+        .features(&[SecondFactor])
+        .faults(&[Restore, Recover]),
     seed("elections_of_five", "elections", 10),
     seed("closed_port_after_a_cut", "elections", 11219),
     seed("flapping_follower_link", "lossy-server", 11098).faults(&[PacketLoss]),

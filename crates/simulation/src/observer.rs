@@ -3,6 +3,7 @@
 
 mod password_links;
 mod push;
+pub(crate) mod second_factor;
 
 use crate::causes::cause_of;
 use crate::model::{
@@ -100,6 +101,10 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         },
         withdrawn: commands.iter().flat_map(|it| withdrawn(state, it)).map(model_id).collect(),
         password_links: password_links::facts(applied, &|user| person(state, user)),
+        second_factor: second_factor::facts(applied, &|user| {
+            let is_local = || state.local_users().any(|it| it.id == user);
+            person(state, user).is_some_and(Person::may_enrol) && is_local()
+        }),
         ..Entry::default()
     };
     if applied.writes.iter().any(|write| matches!(write, Write::User(_))) {

@@ -4,6 +4,8 @@ use crate::chance::{self, random, scoped};
 use crate::fixed_seeds::FIXED_SEEDS;
 use crate::model::Person;
 use crate::model::password_links::{LinkFacts, PasswordLinks};
+use crate::model::second_factor::facts::{Answer, Code, Enrolment, Fact, GivenCode, Login};
+use crate::model::second_factor::{SecondFactor, totp};
 use crate::plan::areas::AREAS;
 use crate::plan::features::Feature;
 use crate::plan::{AdminOp, Fault, FileOp, IrcOp, Nuisance, Plan, PushOp, UserOp};
@@ -33,6 +35,8 @@ pub(crate) fn all() -> Vec<Trial> {
         fixed_seeds_require_every_area_feature_and_fault,
         the_printed_command_repeats_the_plan,
         the_model_rejects_invalid_password_links,
+        the_model_computes_the_codes_of_rfc_6238,
+        the_model_rejects_wrong_answers_to_codes,
     ]
 }
 
@@ -158,4 +162,49 @@ fn the_model_rejects_invalid_password_links() {
     assert!(!accepts(&[LinkFacts { lineage: ([0; 16], 2), ..login(owner, 1) }]), "recovered");
     let reset = LinkFacts { reset: vec![owner], ..LinkFacts::default() };
     assert!(!accepts(&[reset, login(owner, 1)]), "password reset");
+}
+
+fn the_model_computes_the_codes_of_rfc_6238() {
+    let key = totp::key_from_base32("GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ");
+    assert_eq!(&key, b"12345678901234567890");
+    let codes = [59, 1_111_111_109, 2_000_000_000].map(|s| totp::code_at_step(&key, s / 30));
+    assert_eq!(codes, [287_082, 81_804, 279_037]);
+}
+
+fn the_model_rejects_wrong_answers_to_codes() {
+    use Answer::{Accepted, CodeDelayed, CodeUsed, WrongCode};
+    let key = [7; 20];
+    let given = |code| GivenCode { code, at_ms: 10 * totp::STEP_MS };
+    let of_step = |step| Code::Totp(totp::code_at_step(&key, step));
+    let [used, fresh, late] = [9, 10, 12].map(of_step);
+    let recovery = Code::Recovery([1; 32]);
+    let login = |id, device, code: Option<Code>, answer| {
+        let code = code.map(given);
+        Login { id: [id; 16], device: [device; 16], code, enrolment: None, answer }
+    };
+    // Each login is a device, its code and the answer.
+    let accepts = |logins: &[(u8, Option<Code>, Answer)]| {
+        let enrolment = Some(Enrolment { key, recovery_hashes: vec![[1; 32]], code: given(used) });
+        let mut facts = vec![Fact::Login(Login { enrolment, ..login(0, 0, Some(used), Accepted) })];
+        for (id, &(device, code, answer)) in (1..).zip(logins) {
+            facts.push(Fact::Login(login(id, device, code, answer)));
+        }
+        SecondFactor::default().append(&facts).is_ok()
+    };
+    assert!(!accepts(&[(1, None, Accepted)]), "the password alone");
+    assert!(!accepts(&[(1, Some(late), Accepted)]), "a wrong code");
+    assert!(!accepts(&[(1, Some(used), Accepted)]), "the code of the enrolment");
+    for (code, refusal) in [(Some(fresh), CodeUsed), (Some(recovery), WrongCode)] {
+        assert!(accepts(&[(1, code, Accepted), (2, code, refusal), (1, code, Accepted)]));
+        assert!(!accepts(&[(1, code, refusal)]), "a right code is rejected");
+        assert!(!accepts(&[(1, code, Accepted), (2, code, Accepted)]), "a replay");
+        assert!(!accepts(&[(1, code, Accepted), (1, code, refusal)]), "a retry is rejected");
+    }
+    let after_guesses = |count, code, answer| {
+        let guesses = vec![(1, Some(late), WrongCode); count];
+        accepts(&[guesses, vec![(2, Some(code), answer)]].concat())
+    };
+    assert!(after_guesses(5, fresh, CodeDelayed) && after_guesses(5, recovery, Accepted));
+    assert!(!after_guesses(5, fresh, Accepted), "guesses are not limited");
+    assert!(!after_guesses(4, fresh, CodeDelayed), "a delay comes too early");
 }

@@ -15,7 +15,7 @@ use crate::faults::{back_up, restore_into};
 use crate::machines::{self, Machine};
 use crate::model::{Person, Site, Token};
 use crate::wait::until;
-use crate::workload::password_links;
+use crate::workload::{password_links, second_factor};
 use crate::world::World;
 use futures::future::join_all;
 use health::HEALING;
@@ -34,6 +34,7 @@ const USERS_PATIENCE: Duration = Duration::from_secs(90);
 pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
     for cluster in &world.clusters {
         password_links::settle(world, cluster, auditor).await;
+        second_factor::audit(world, cluster, auditor).await;
     }
     let begin = machines::now();
     until(HEALING, async || {
@@ -113,6 +114,7 @@ pub(crate) async fn of_backup(world: &'static World, auditor: &'static Machine) 
     until(HEALING, async || (!has_leader().await).then(|| "the copy has no leader".to_owned()))
         .await;
     password_links::settle(world, copy, auditor).await;
+    second_factor::audit(world, copy, auditor).await;
     read_everything(world, copy, auditor).await;
     check_disks(world, copy).await;
 }
@@ -127,7 +129,8 @@ async fn read_everything(
     until(HEALING, async || is_open().then(still_count)).await;
     let accounts = world.model.borrow().at(cluster.site).accounts.clone();
     let active = accounts.iter().filter(|(_, account)| account.is_active && !account.is_deleted);
-    let people: Vec<Person> = active.map(|(person, _)| *person).collect();
+    let people: Vec<Person> =
+        active.map(|(person, _)| *person).filter(|person| !person.may_enrol()).collect();
     let servers = cluster.servers();
     let began = world.model.borrow().at(cluster.site).floor().index;
     let mut first_seen = BTreeMap::new();

@@ -7,6 +7,8 @@ use super::names::{Person, Site, Token, room_number};
 use super::password_links::{LinkFacts, PasswordLinks};
 use super::push::{Facts, Push, Roster, Teams};
 use super::room::Room;
+use super::second_factor::SecondFactor;
+use super::second_factor::facts::Fact;
 use super::verdict::{Sight, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,6 +45,7 @@ pub(crate) struct Entry {
     /// `None` in a run without push.
     pub push: Option<Facts>,
     pub password_links: LinkFacts,
+    pub second_factor: Vec<Fact>,
 }
 
 impl Entry {
@@ -115,6 +118,7 @@ pub(crate) struct History {
     pub losses: Losses,
     pub push: Push,
     pub password_links: PasswordLinks,
+    pub second_factor: SecondFactor,
     /// The texts that are here twice, with the ID of the first one.
     pub doubled: BTreeMap<Token, Id>,
     /// The texts that a restore or a recovery has undone.
@@ -229,6 +233,7 @@ impl History {
             self.accounts.values_mut().for_each(|account| account.is_deleted = true);
             self.accounts.extend(accounts.clone());
         }
+        self.second_factor.append(&entry.second_factor)?;
         self.password_links.append(&entry.password_links)?;
         for (person, account) in &self.accounts {
             if !account.is_active || account.is_deleted || renamed.contains_key(person) {

@@ -12,6 +12,7 @@ mod notifications;
 pub(crate) mod password_links;
 mod push;
 mod room;
+pub(crate) mod second_factor;
 mod verdict;
 
 pub(crate) use conversation::Conversation;
@@ -27,7 +28,9 @@ pub(crate) use push::{
 pub(crate) use room::Room;
 pub(crate) use verdict::{Sight, Verdict};
 
+use second_factor::totp;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 /// The intended recipient of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +54,15 @@ struct Written {
     owner: Option<Site>,
 }
 
+/// A device of a user who may enrol, on which a login has succeeded.
+pub(crate) struct KnownDevice {
+    pub site: Site,
+    pub laptop: IpAddr,
+    pub directory: String,
+    /// The [`Floor::era`] of that login.
+    pub era: u32,
+}
+
 #[derive(Default)]
 pub(crate) struct Model {
     histories: [History; 4],
@@ -66,6 +78,10 @@ pub(crate) struct Model {
     pub retried: BTreeSet<Token>,
     /// The people whose account or devices were changed, so that a client may be logged out.
     pub disturbed: BTreeSet<Person>,
+    /// Those that users got with each second factor, by its key.
+    pub recovery_codes: BTreeMap<totp::Key, Vec<String>>,
+    /// Those on which no client runs.
+    pub known_devices: Vec<KnownDevice>,
     /// The two ends of each link that a distrust, a restore or a recovery has broken, in turn.
     link_breaks: Vec<[Site; 2]>,
     last_number: u32,

@@ -38,6 +38,15 @@ impl Person {
         Self(site as u32 * 10 + number)
     }
 
+    /// The only person of a cluster who sets up a second factor. The others need only their password.
+    pub(crate) const fn enrolling(site: Site) -> Self {
+        Self::new(site, 0)
+    }
+
+    pub(crate) const fn may_enrol(self) -> bool {
+        self.0 == Self::enrolling(self.site()).0
+    }
+
     pub(crate) const fn site(self) -> Site {
         Site::LINKED[self.0 as usize / 10]
     }

@@ -17,6 +17,7 @@ choices! {
         Webhooks,
         Push,
         PasswordLinks,
+        SecondFactor,
         Sharding,
     }
 }
@@ -39,6 +40,7 @@ impl Feature {
             Self::Webhooks => "webhooks",
             Self::Push => "push",
             Self::PasswordLinks => "password-links",
+            Self::SecondFactor => "second-factor",
             Self::Sharding => "sharding",
         }
     }
@@ -65,6 +67,7 @@ impl Feature {
             Self::Webhooks => &["webhook:Posted"],
             Self::Push => &["push:Delivered"],
             Self::PasswordLinks => &["password-link:Accepted", "password-link:Rejected"],
+            Self::SecondFactor => &["second-factor:Accepted", "second-factor:Replayed"],
             Self::Sharding => &["history:Sharded"],
         }
     }
@@ -81,6 +84,7 @@ impl Feature {
                 plan.admin_ops = plan.admin_ops.favour(AdminOp::CreateRoom).favour(AdminOp::AddHook)
             }
             Self::PasswordLinks => plan.admin_ops = plan.admin_ops.favour(AdminOp::PasswordLink),
+            Self::SecondFactor => plan.admin_ops = plan.admin_ops.favour(AdminOp::SecondFactor),
             Self::Irc => plan.irc_ops = plan.irc_ops.favour(IrcOp::Tell),
             Self::Federation | Self::Push => plan.user_ops = plan.user_ops.favour(UserOp::Write),
             Self::Files | Self::Sharding => {}
@@ -136,6 +140,7 @@ impl Feature {
                 plan.push_ops = usual.plus(PushOp::Subscribe, 30).plus(PushOp::Urgent, 6);
             }
             Self::PasswordLinks => plan.admin_ops = plan.admin_ops.plus(AdminOp::PasswordLink, 24),
+            Self::SecondFactor => plan.admin_ops = plan.admin_ops.plus(AdminOp::SecondFactor, 64),
             Self::Sharding => {
                 let cluster = &mut plan.clusters[0];
                 if cluster.copies as usize >= cluster.capacities.len() {

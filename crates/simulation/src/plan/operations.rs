@@ -140,6 +140,8 @@ choices! {
         ResetPassword,
         /// Issues a password link, which new devices then try to use.
         PasswordLink,
+        /// Adds a user who enrols and logs in with codes. Also resets the factor and sets the policy.
+        SecondFactor,
         RevokeDevices,
         Operator,
         ExportUser,
@@ -171,7 +173,8 @@ impl AdminOp {
             | Self::PausePush
             | Self::SetTeam
             | Self::AddMonitor
-            | Self::PasswordLink => 0,
+            | Self::PasswordLink
+            | Self::SecondFactor => 0,
             _ => 1,
         }
     }

@@ -4,7 +4,7 @@ use super::arguments::{
     PASSWORD, TEAM, anybody, choose_privacy, name_at, new_room_name, other_name, some_names,
 };
 use super::device::INVITATION;
-use super::{alerts, hooks, password_links};
+use super::{alerts, hooks, password_links, second_factor};
 use crate::audit::health;
 use crate::chance::{around, in_range, one_in, pick, random, scoped, seconds, weighted};
 use crate::cluster::Cluster;
@@ -168,11 +168,17 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::RevokeInvitation => {
             ("/v1/invitations/revoke", json!({ "id": listed(cluster, "invitations").await? }))
         }
+        // The policy would require a second factor of this user.
+        AdminOp::Operator if world.plan.admin_ops.has(AdminOp::SecondFactor) => return None,
         AdminOp::Operator => {
             ("/v1/users", json!({ "user": user, "order": "operator", "on": one_in(2) }))
         }
         AdminOp::PasswordLink => {
             password_links::exercise(world, cluster, person).await;
+            return None;
+        }
+        AdminOp::SecondFactor => {
+            second_factor::exercise(world, cluster).await;
             return None;
         }
         AdminOp::ExportUser => return export_user(world, cluster, person).await,

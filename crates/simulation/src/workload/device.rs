@@ -253,6 +253,7 @@ impl Device {
             | ClientEvent::Unnotified { .. }
             | ClientEvent::Details(_)
             | ClientEvent::Presence(_)
+            | ClientEvent::Security(_)
             | ClientEvent::Waiting { .. } => {}
         }
     }

@@ -9,6 +9,7 @@ mod hooks;
 mod irc;
 pub(crate) mod password_links;
 mod push;
+pub(crate) mod second_factor;
 mod user;
 
 pub(crate) use admin::{administer, open_common_room};
