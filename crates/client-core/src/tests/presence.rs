@@ -61,6 +61,7 @@ fn the_server_is_told_only_what_it_needs_to_know() {
                     | ClientFeatures::DETAILS
                     | ClientFeatures::PUSH
                     | ClientFeatures::MUST_PAGE
+                    | ClientFeatures::SECOND_FACTOR
                     | hello,
                 Vec::from_iter(expected)
             )

@@ -68,6 +68,8 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::HasPaging(has_paging) => model.has_paging = has_paging,
         Msg::HasThreads(has_threads) => model.has_threads = has_threads,
         Msg::Answer(answer) => answer.apply(model, &mut effects),
+        // A client that fails says why, and then ends.
+        Msg::Ended if matches!(model.network.connection, Connection::Failed(_)) => {}
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
             waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);

@@ -1,7 +1,7 @@
 //! The screen's view of its connection and the cluster.
 
 use rustchat_chat::ids::NodeId;
-use rustchat_client_core::{Connection, Via};
+use rustchat_client_core::{ClientError, Connection, Via};
 use rustchat_wire::message::ClusterState;
 
 /// How long a new leader is news, in milliseconds.
@@ -64,6 +64,16 @@ impl Network {
     /// Whether the leader is so new that the status line still names it.
     pub(crate) fn recent_takeover(&self, now_ms: u64) -> bool {
         self.takeover_ms.is_some_and(|since| now_ms.saturating_sub(since) < TAKEOVER_MS)
+    }
+
+    /// What to do if a chat that was connected has lost its login. Any other chat ends by itself.
+    pub(crate) fn login_hint(&self, error: &ClientError) -> Option<&'static str> {
+        self.node_id?;
+        match error {
+            ClientError::PasswordNeeded => Some("logged out: /quit, then log in with the password"),
+            _ if error.wants_code() => Some("logged out: /quit, then log in with a code"),
+            _ => None,
+        }
     }
 
     pub(super) const fn is_ready(&self) -> bool {

@@ -4,6 +4,7 @@ use super::*;
 use crate::chat::effect::{DisplayChange, NotificationKind};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
+use rustchat_client_core::ClientError;
 use rustchat_wire::message::{DeviceSummary, Security};
 
 fn with_devices(times_ms: &[u64]) -> ClientEvent {
@@ -43,6 +44,16 @@ fn a_new_device_notifies_once_and_stays_until_the_user_has_listed_it() {
     b.shows("2 new on your account");
     b.answer::<requests::SetAttribute>(Ok(()));
     b.shows("New on your account: device \"laptop2");
+}
+
+#[test]
+fn the_reason_for_a_logout_outlasts_the_client() {
+    let mut b = Bench::new(80, 24, 0);
+    let failed = Connection::Failed(ClientError::PasswordNeeded);
+    b.tell(ClientEvent::Connection(failed.clone()));
+    b.msg(Msg::Ended);
+    assert_eq!(b.model.network.connection, failed);
+    b.shows("logged out: /quit, then log in with the password");
 }
 
 #[test]

@@ -22,10 +22,10 @@ pub(crate) const ELECTING: &str = "The servers are electing a leader. New messag
 /// The state of the connection in words, and the role that sets its colour.
 pub(crate) fn connection(model: &Model) -> (String, Role) {
     match (&model.network.connection, model.network.outage) {
-        (Connection::Failed(error), _) if error.wants_code() => {
-            ("logged out: /quit, then log in with a code".to_owned(), Role::Error)
+        (Connection::Failed(error), _) => {
+            let hint = model.network.login_hint(error).map(str::to_owned);
+            (hint.unwrap_or_else(|| format!("stopped: {error}")), Role::Error)
         }
-        (Connection::Failed(error), _) => (format!("stopped: {error}"), Role::Error),
         (Connection::Away { home, via, .. }, _) => (away(model, home, via), Role::Warning),
         (_, None) => served(model),
         (_, Some(Outage::Looking)) if model.network.node_id.is_none() => {

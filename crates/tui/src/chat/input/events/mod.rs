@@ -101,15 +101,14 @@ fn on_connection(model: &mut Model, connection: Connection) {
             reason(why).clone_into(&mut model.network.last_failure);
             lost(model, was_ready);
         }
-        Connection::Failed(error) if error.wants_code() => {
-            let text = "this device was logged out. Enter /quit to log in with a code; your unsent \
-                        messages and drafts are kept";
-            append_notice(model, text);
-            model.show_error(text);
-        }
-        Connection::Failed(error) => {
-            model.show_error(error.to_string());
-        }
+        Connection::Failed(error) => match model.network.login_hint(error) {
+            Some(hint) => {
+                let text = format!("{hint}. Your unsent messages and drafts are kept");
+                append_notice(model, &text);
+                model.show_error(text);
+            }
+            None => model.show_error(error.to_string()),
+        },
         Connection::Away { home, via, .. } => {
             lost(model, was_ready);
             if !away {
