@@ -323,6 +323,7 @@ fn json(entry: &TimelineEntry<'_>, record: Option<&Record>) -> String {
         object["user"] = json!(record.user);
         object["from"] = json!(record.from);
         object["via"] = json!(record.via);
+        object["device"] = json!(record.device);
         object["count"] = json!(record.count);
     }
     printable_json(&object.to_string()).into_owned()

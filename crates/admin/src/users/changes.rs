@@ -1,6 +1,5 @@
 //! Finds users and submits changes of their accounts, for the commands about users, bots and hooks.
 
-use super::revocation::lineage::has_added_to_others;
 use crate::propose::commit;
 use crate::reply::AdminError;
 use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Command, UserAction};
@@ -159,24 +158,6 @@ pub(crate) async fn set_password(
     let password_hash =
         hashed.ok_or_else(|| AdminError::unavailable(Refusal::Overloaded.to_string()))?;
     change(&admin.server, user, UserAction::ResetPassword { password_hash, keep_devices }).await
-}
-
-/// Tells an administrator who has reset a password what that has not changed.
-pub(crate) fn reset_remarks(chat: &Chat, user: UserId) -> impl Iterator<Item = String> + use<> {
-    let name = chat.name_of(user);
-    let factor = chat.factor_of(user).is_some().then(|| {
-        format!(
-            "{name} keeps their second factor, and needs a code to log in. If they have lost it, \
-             run `rustchat user reset-factor {name}`"
-        )
-    });
-    let access = has_added_to_others(chat, user).then(|| {
-        format!(
-            "the devices of {name} have added webhooks, links or devices of other users, which \
-             still work. If the account was compromised, run `rustchat user revoke {name} --all`"
-        )
-    });
-    factor.into_iter().chain(access)
 }
 
 pub(crate) async fn add_token(server: &ServerHandle, add: AddToken) -> Result<(), AdminError> {

@@ -11,4 +11,5 @@ mod messages;
 pub(crate) mod orders;
 pub(crate) mod password_links;
 pub(crate) mod registration;
+mod remarks;
 pub(crate) mod revocation;

@@ -1,8 +1,9 @@
 //! Changes users on administrators' commands.
 
-use super::changes::{Subscribed, change, named, new_name, reset_remarks, set_password, version};
+use super::changes::{Subscribed, change, named, new_name, set_password, version};
 use super::leavers::left_behind;
 use super::messages;
+use super::remarks::{enrolment_remark, reset_remarks};
 use super::revocation::lineage::{Revoke, revoke};
 use crate::caller::Operator;
 use crate::propose::{current_node, noting_no_change};
@@ -14,10 +15,7 @@ use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::users::{Order, UserRequest};
 use rustchat_chat::command::{ChangeUser, UserAction};
-use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::UserId;
 use rustchat_chat::rows::User;
-use rustchat_chat::state::State as Chat;
 use rustchat_server::administration::AdminState;
 
 pub(crate) async fn handle(
@@ -136,26 +134,4 @@ const fn takes_access(action: &UserAction) -> bool {
             | UserAction::ResetFactor
             | UserAction::SetOperator(false)
     )
-}
-
-/// Says what it means that the user has no second factor after this action.
-fn enrolment_remark(chat: &Chat, id: UserId, action: &UserAction) -> Option<String> {
-    let user = chat.user(id).filter(|user| user.account.factor.is_none() && !user.account.bot)?;
-    let name = &user.name;
-    match (action, chat.must_enrol(user)) {
-        (UserAction::SetOperator(true), true) => Some(format!(
-            "{name} cannot run admin commands until they run `rustchat factor setup`, because \
-             operators need a second factor"
-        )),
-        (UserAction::SetOperator(true), false) if chat.supports(Feature::SecondFactor) => {
-            Some(format!(
-                "{name} has no second factor, so their password alone gives access to all messages: \
-             ask them to run `rustchat factor setup`"
-            ))
-        }
-        (UserAction::ResetFactor, true) => Some(format!(
-            "whoever first logs in with the password of {name} can enrol: ask them to do so now"
-        )),
-        _ => None,
-    }
 }

@@ -1,6 +1,7 @@
 //! Gives users links with which they choose their passwords. Servers get only the hashes.
 
-use super::changes::{Subscribed, expiry, named, refused, reset_remarks};
+use super::changes::{Subscribed, expiry, named, refused};
+use super::remarks::reset_remarks;
 use crate::caller::Operator;
 use crate::propose::{commit, current_node};
 use crate::reply::{AdminError, Reply};

@@ -37,20 +37,23 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
         format!(
             "warning: accounts, passwords and roles are as of {at}. Users who were disabled or \
              deleted later can log in, and earlier passwords, revoked devices, tokens and hooks, \
-             operator and room roles, and trust in other clusters are valid again"
+             operator and room roles, and trust in other clusters are valid again. Later second \
+             factors and changes of the login policy are gone"
         ),
         format!("accounts that can log in: {}", names(active())),
         format!("operators: {}", names(active().filter(|user| user.account.operator))),
         "before you let users in, repeat the later commands: `rustchat events --kind admin --since \
          30d` lists them, from the servers that still have their disks"
             .to_owned(),
-        format!(
-            "second factors and the login policy are as of {at}, so replaced factors and used \
-             recovery codes work again. Check `rustchat login-policy`. Users with a second \
-             factor: {}",
-            names(active().filter(|user| user.account.factor.is_some()))
-        ),
     ];
+    let enrolled = || active().filter(|user| user.account.factor.is_some());
+    if enrolled().next().is_some() {
+        lines.push(format!(
+            "with a second factor: {}. Factors that they replaced and recovery codes that they \
+             used after {at} work again",
+            names(enrolled())
+        ));
+    }
     if active().any(User::awaits_password) {
         lines.push(format!(
             "without a password: {}. Their links have ended: `rustchat user links` makes new ones",
@@ -124,10 +127,11 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
 fn of_login_policy(later: LoginPolicy, restored: LoginPolicy) -> Vec<String> {
     let mut lines = Vec::new();
     if restored.second_factor < later.second_factor {
-        let who = if later.second_factor == FactorPolicy::Everyone { "all" } else { "operators" };
-        lines.push(format!(
-            "fewer users need a second factor: run `rustchat login-policy --second-factor {who}`"
-        ));
+        let command = match later.second_factor {
+            FactorPolicy::Everyone => "`rustchat login-policy --second-factor all`",
+            _ => "`rustchat login-policy --second-factor operators`",
+        };
+        lines.push(format!("fewer users need a second factor: run {command}"));
     }
     if restored.min_password_chars < later.min_password_chars {
         lines.push(format!(

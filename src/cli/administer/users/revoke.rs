@@ -48,11 +48,12 @@ fn order(device: Option<&str>, with_descendants: bool) -> Order {
 }
 
 fn report(who: &NamedArgs, revocation: &Revocation) {
+    let name = &who.name;
     if revocation.unknown_origin > 0 {
         warn(&format!(
-            "devices and tokens of {0} from before version 0.5.0: {1}. It is not recorded which \
-             device added them: check `rustchat user devices {0}`",
-            who.name, revocation.unknown_origin
+            "devices and tokens of {name} from before version 0.5.0: {}. It is not recorded which \
+             device added them: check `rustchat user devices {name}`",
+            revocation.unknown_origin
         ));
     }
     list("cancelled these unused tokens and links:", &revocation.cancelled);

@@ -6,6 +6,7 @@ use rustchat_admin_api::revocation::Credential;
 use rustchat_admin_api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use rustchat_chat::rows::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
+use std::io::{self, IsTerminal};
 use std::time::Duration;
 
 /// Digits of a device's ID in a table, as in `rustchat devices`.
@@ -108,19 +109,22 @@ pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
 }
 
 pub(super) fn device_table(devices: &[DeviceEntry]) -> Vec<String> {
+    // Scripts take the label from the end of the row.
+    let shows_parents =
+        io::stdout().is_terminal() && devices.iter().any(|device| device.added_by.is_some());
     let row = |device: &DeviceEntry| {
         let id = short_id(Some(&device.id));
         let kind = format!("{} {}", device.kind, device.room.as_deref().unwrap_or(""));
         let status = if device.revoked { "revoked" } else { "valid" };
         let added = minute(device.added_at.as_deref());
         let seen = minute(device.seen_at.as_deref());
-        let added_by = device.added_by.as_deref().map(|id| short_id(Some(id))).unwrap_or_default();
+        let added_by =
+            if shows_parents { short_id(device.added_by.as_deref()) } else { String::new() };
         [id, kind, status.to_owned(), added, seen, or_dash(&device.label), added_by]
     };
     let mut sorted: Vec<_> = devices.iter().collect();
     sorted.sort_by_key(|device| (!device.revoked, &device.seen_at));
-    let has_parents = devices.iter().any(|device| device.added_by.is_some());
-    let added_by = if has_parents { "ADDED BY" } else { "" };
+    let added_by = if shows_parents { "ADDED BY" } else { "" };
     let titles = ["DEVICE", "KIND", "STATUS", "ADDED", "LAST LOGIN (UTC)", "LABEL", added_by];
     lay_out(titles.map(Column::fit), sorted.into_iter().rev().map(row))
 }
