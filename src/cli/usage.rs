@@ -26,11 +26,22 @@ pub fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
     }
     let typed: Vec<String> = words.iter().map(|word| word.display().to_string()).collect();
     let masked = masked(&typed, stray_password(&typed, &error));
-    if masked == typed {
+    if masked == typed || quotes_only_unmasked(&error, &masked) {
         return Err(error);
     }
     // clap and the parsers of values quote arguments, so they get the masked ones to complain of.
     Err(Cli::try_parse_from(masked).err().unwrap_or_else(|| clap::Error::new(error.kind())))
+}
+
+/// Whether the mistake is a value that masking has not changed. Parsing again could then blame a
+/// masked argument instead.
+fn quotes_only_unmasked(error: &clap::Error, masked: &[String]) -> bool {
+    let Some(ContextValue::String(value)) = error.get(ContextKind::InvalidValue) else {
+        return false;
+    };
+    let is_it =
+        |word: &String| word == value || word.split_once('=').is_some_and(|it| it.1 == value);
+    error.kind() == ErrorKind::ValueValidation && masked.iter().any(is_it)
 }
 
 /// clap would read `-from:bob` in a search as short options. A leading space prevents that, and
@@ -103,6 +114,7 @@ mod tests {
             ("rustchat hook list https://chat.example/hooks/Xq", "'https://chat.example/…'"),
             ("rustchat user reset-password bob Xq", "unexpected argument"),
             ("rustchat serve --store mongodb://chat:Xq@db --colour", "'--colour'"),
+            ("rustchat serve --web-urls https://a,https://b --web-hsts=999d", "--web-hsts"),
             ("rustchat user show bob carol", "'carol'"),
         ] {
             let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
