@@ -16,6 +16,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat_admin::users::lists", "rustchat::server::admin::user_lists"),
     ("rustchat_backup", "rustchat::server::backup"),
     ("rustchat_bench", "rustchat::bench"),
+    ("rustchat_cli_core::connection::signers", "rustchat::cli::signers"),
     ("rustchat_cli_core::console::output", "rustchat::cli::output"),
     ("rustchat_cli_core::machine::data", "rustchat::cli::start::data"),
     ("rustchat_client_core", "rustchat::client"),

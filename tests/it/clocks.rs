@@ -64,6 +64,20 @@ fn one_start_with_a_clock_ahead_affects_no_later_time() {
 }
 
 #[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn a_server_whose_clock_is_wrong_accepts_right_codes() {
+    let (mut cluster, clock, _dir) = cluster(1);
+    std::fs::write(&clock, (300 * DAY).to_string()).unwrap();
+    cluster.up(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let mut setup = crate::harness::program(alice.home());
+    setup.args(["factor", "setup", "--json"]).args(alice.chat(&[]).get_args().skip(1));
+    crate::factor_terminal::set_up(setup, false);
+    assert!(has_reason(&cluster, "clock_skew"));
+}
+
+#[test]
 #[ignore = "slow: tests/all"]
 fn a_permanent_jump_is_accepted_after_some_seconds() {
     let (mut cluster, clock, _dir) = cluster(1);

@@ -65,7 +65,8 @@ pub struct Sweep {
 /// Something that an administrator has to judge.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct Spared {
-    /// `hook`, `bot`, `user`, `factor`, `password_link`, `invitation` or `own_device`.
+    /// `hook`, `bot`, `user`, `password`, `operator`, `factor`, `password_link`, `invitation` or
+    /// `own_device`.
     pub kind: String,
     pub text: String,
     /// The command that ends it.

@@ -643,8 +643,12 @@ pub const FIRST_CODE_DELAY_MS: u64 = 30_000;
 /// The longest delay. Three of a million codes are valid at a time, so guessing for a month at this
 /// rate succeeds with a chance of 0.2 %.
 pub const MAX_CODE_DELAY_MS: u64 = 3_600_000;
-/// How long a device may repeat its login with the same code, in case the answer was lost.
+/// How long a device may repeat its login with the same code, in case the answer was lost. After a
+/// recovery code, it may also replace the factor for this long.
 pub const CODE_RETRY_MS: u64 = 600_000;
+/// Devices that a first login adds besides its own, for commands that run beside the chat. They need
+/// no code of their own.
+pub const SPARE_DEVICES: usize = 2;
 /// Pairs of name and address whose failed logins are remembered.
 pub const FAILED_LOGINS: usize = 4096;
 /// Read markers in one frame of a client: several times what a well-behaved client sends at once.

@@ -172,7 +172,8 @@ impl User {
     }
 
     /// Counts a change of the password. Whoever guessed codes with the old one can no longer do so.
-    pub(crate) fn count_new_password(&mut self) {
+    pub(crate) fn count_new_password(&mut self, at_ms: Option<u64>) {
+        self.account.password_changed_at_ms = at_ms;
         self.passwords += 1;
         if let Some(factor) = &mut self.account.factor {
             factor.wrong = None;
@@ -231,6 +232,11 @@ pub struct Account {
     pub drill: DrillResult,
     /// A new password keeps it, because an intruder may be the one who receives that password.
     pub factor: Option<Box<Factor>>,
+    /// Log time of the last change of the password, in milliseconds of UNIX time. `None` if there was
+    /// none since [`crate::feature::Feature::SecondFactor`].
+    pub password_changed_at_ms: Option<u64>,
+    /// When the user became an operator, likewise.
+    pub promoted_at_ms: Option<u64>,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.

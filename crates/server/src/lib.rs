@@ -33,6 +33,7 @@ mod acme;
 mod bind;
 mod certificate_renewal;
 mod client_port;
+mod cluster_clock;
 mod config;
 mod disk_full;
 mod federation;

@@ -5,6 +5,7 @@ use super::administration::{AdminState, Administration, ServerPhase, http};
 use super::audit::{self, Audit};
 use super::bind::bind;
 use super::client_port::ClientPort;
+use super::cluster_clock::ClusterClock;
 use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links;
@@ -545,6 +546,7 @@ impl Supervisor {
             presence: presence.clone(),
             read_limit: read_limit.clone(),
             push: config.push.clone(),
+            clock: ClusterClock::of(server.node.clone()),
         };
         let sessions = Arc::new(SessionServices {
             server: server.clone(),

@@ -15,7 +15,7 @@ pub fn login(cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Vec
 /// See [`LOGIN`].
 const OPERATOR_LOGIN: &[u8] = b"rustchat operator login 1";
 
-/// Like [`login`], for the login of the device's user as an operator.
+/// Like [`login`], for the login of the device's user as an operator, or on a spare device.
 pub fn operator_login(cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Vec<u8> {
     [OPERATOR_LOGIN, &cluster.0, &device.0, challenge].concat()
 }

@@ -4,6 +4,7 @@
 use super::account::{log_in_once, login_failure, try_log_in};
 use super::connect::{LAST_USER, ask_password, last_user, password_command};
 use super::second_factor::SecondFactor;
+use rustchat_chat::limits;
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_cli_core::codes::PastedLink;
@@ -11,8 +12,8 @@ use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::console::prompt::{ask_again, ask_line, confirm};
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_cli_core::shared_args::ConnectArgs;
-use rustchat_client_core::device::Device;
-use rustchat_client_core::{ClientConfig, ClientError, LoginFactor};
+use rustchat_client_core::device::{Device, LocalDevice};
+use rustchat_client_core::{Client, ClientConfig, ClientError, LoginFactor};
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -22,9 +23,6 @@ use tokio::time::timeout;
 const ATTEMPTS: usize = 5;
 /// Time limit for the logins. After it, the chat opens and keeps retrying.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
-/// Devices that a login with the password prepares besides its own: for another chat, and for a
-/// command or a third chat.
-const SPARE_DEVICES: usize = 2;
 /// Time limit for the login of a spare device.
 const SPARE_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -178,26 +176,32 @@ enum Login {
 
 async fn attempt(config: &ClientConfig, factor: LoginFactor) -> Result<Login, ClientError> {
     if factor != LoginFactor::default() {
-        // A code works for one device only, and expires too soon for the chat to retry with it.
-        log_in_once(config.clone(), factor).await?.close().await;
+        // A code expires too soon for the chat to retry with it.
+        let first = log_in_once(config.clone(), factor).await?;
+        let state = config.state_dir.iter();
+        let mut local = state.flat_map(|state| LocalDevice::all(state, &config.account.name));
+        let parent = local.find(|device| device.id == first.device());
+        add_spares(config, first, parent.as_ref().map(LoginFactor::spare_of).unwrap_or_default())
+            .await;
         return Ok(Login::Done);
     }
-    match timeout(LOGIN_TIMEOUT, log_in_with_spares(config)).await {
-        Ok(result) => result.map(|()| Login::Done),
-        Err(_) => Ok(Login::Waiting),
-    }
+    let Ok(first) = timeout(LOGIN_TIMEOUT, try_log_in(config.clone(), factor)).await else {
+        return Ok(Login::Waiting);
+    };
+    add_spares(config, first?, LoginFactor::default()).await;
+    Ok(Login::Done)
 }
 
-/// Logs in with the password, also with spare devices. A device serves one process at a time, and
+/// Logs spare devices in, and closes them and `first`. A device serves one process at a time, and
 /// only the password can add one.
-async fn log_in_with_spares(config: &ClientConfig) -> Result<(), ClientError> {
-    let mut clients = vec![try_log_in(config.clone(), LoginFactor::default()).await?];
+async fn add_spares(config: &ClientConfig, first: Client, factor: LoginFactor) {
+    let mut clients = vec![first];
     let mut spare = config.clone();
     spare.account.register = false;
     // Each client holds its device, so that the next one takes another.
-    while clients.len() <= SPARE_DEVICES {
+    while clients.len() <= limits::SPARE_DEVICES {
         // After a failure, a later process asks for the password.
-        let login = try_log_in(spare.clone(), LoginFactor::default());
+        let login = try_log_in(spare.clone(), factor.clone());
         let Ok(Ok(client)) = timeout(SPARE_LOGIN_TIMEOUT, login).await else {
             break;
         };
@@ -206,7 +210,6 @@ async fn log_in_with_spares(config: &ClientConfig) -> Result<(), ClientError> {
     for client in clients {
         client.close().await;
     }
-    Ok(())
 }
 
 /// Explains the password prompt: the user may have logged in on this machine before.

@@ -25,12 +25,15 @@ fn token_names(person: &Person) -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_revocation_names_what_it_cancelled_and_offers_to_revoke_the_descendants() {
     let cluster = cluster();
     let desk = registered(&cluster, "alice");
     let (laptop, link) = lose_laptop(&cluster, "relay");
-    assert!(ends(&run(&desk, "devices list"), 0).contains("ADDED BY"));
+    assert!(!ends(&run(&desk, "devices list"), 0).contains("ADDED BY"));
+    let mut listing = Terminal::run(desk.home(), command(&desk, "devices list").get_args());
+    listing.wait_for(SOON, "ADDED BY");
+    assert_eq!(listing.ended(SOON), 0);
     let revoked = json(&desk, &format!("devices revoke {laptop}"));
     assert_eq!(revoked["cancelled"][0]["id"], link);
     assert_eq!(revoked["descendants"][0]["name"], "relay");

@@ -67,7 +67,7 @@ fn assert_not_stored(dir: &Path, app: &Authenticator) {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_user_enrols_from_the_chat_and_is_told_of_a_new_device_and_of_wrong_codes() {
     let cluster = cluster();
     let alice = registered(&cluster, "alice");
@@ -104,7 +104,7 @@ fn a_user_enrols_from_the_chat_and_is_told_of_a_new_device_and_of_wrong_codes() 
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn the_other_devices_of_this_machine_are_no_news() {
     let cluster = cluster();
     let alice = cluster.person("alice").without_password();
@@ -118,7 +118,7 @@ fn the_other_devices_of_this_machine_are_no_news() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_first_login_enrols_and_a_logged_out_chat_keeps_its_unsent_messages() {
     let mut cluster = cluster();
     let bob = registered(&cluster, "bob");
@@ -130,6 +130,9 @@ fn a_first_login_enrols_and_a_logged_out_chat_keeps_its_unsent_messages() {
     desk.keys("/msg bob first\r");
     let inbox = bob.tail();
     inbox.wait_for(1, SOON);
+    // A command beside the chat gets a spare device, and needs neither the password nor a code.
+    let beside = cluster.person("alice").known().without_password();
+    assert_eq!(json(&beside, "devices")["devices"].as_array().unwrap().len(), 3);
 
     cluster.kill(1);
     desk.keys("written offline\r");

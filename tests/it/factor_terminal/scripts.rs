@@ -7,7 +7,7 @@ use rustchat::client::{
 };
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_script_gives_one_code_for_each_new_device_and_token() {
     let cluster = cluster();
     let desk = registered(&cluster, "alice");
@@ -46,7 +46,7 @@ fn a_script_gives_one_code_for_each_new_device_and_token() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_script_registers_where_a_factor_is_required() {
     let cluster = cluster();
     require_factor(&cluster);
@@ -59,7 +59,7 @@ fn a_script_registers_where_a_factor_is_required() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn an_operator_signs_with_a_confirmed_device_while_it_is_in_use_and_without_a_majority() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -99,7 +99,7 @@ fn an_operator_signs_with_a_confirmed_device_while_it_is_in_use_and_without_a_ma
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn the_library_takes_a_code_and_says_why_a_login_failed() {
     let cluster = cluster();
     let app = enrol(&registered(&cluster, "alice"));

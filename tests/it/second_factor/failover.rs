@@ -2,11 +2,11 @@
 
 use super::*;
 use crate::factor_terminal::totp;
-use crate::harness::{over_every_store, wait_until};
+use crate::harness::{over_every_store, texts, wait_until};
 use rustchat_chat::limits;
 
 over_every_store! {
-    #[ignore = "slow: tests/all"]
+    #[ignore = "needs zbarimg and oathtool: tests/all"]
     a_code_works_once_and_a_login_survives_the_leader,
 }
 
@@ -42,12 +42,18 @@ fn a_code_works_once_and_a_login_survives_the_leader(stores: Stores) {
     assert_eq!(log_in(&cluster, survivor, device, &recovery), Ok(()));
     assert_eq!(log_in(&cluster, survivor, DeviceId([21; 16]), &recovery), Err(WrongCode));
 
+    wait_until(SOON, "a revocation warns of the dead server", || {
+        let output = command(&laptop, &format!("devices revoke {device}")).output().unwrap();
+        log_in(&cluster, survivor, device, &app.recovery_code()).unwrap();
+        texts(&output).1.contains("1 of 3 servers cannot be reached").then_some(())
+    });
+
     cluster.up(leader);
     cluster.healthy();
     let wrong = totp(&app.secret, "1 day");
     let guesses = [30, 40, 50].map(|first| race(&cluster, first, &wrong)).concat();
     let checked = guesses.iter().filter(|result| **result == Err(WrongCode)).count();
-    assert_eq!(checked, limits::FREE_CODES as usize - 1, "{guesses:?}");
+    assert_eq!(checked, limits::FREE_CODES as usize, "{guesses:?}");
     assert!(guesses.iter().all(|it| matches!(it, Err(WrongCode | CodeDelayed))), "{guesses:?}");
 
     cluster.kill_all();

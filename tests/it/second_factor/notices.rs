@@ -15,7 +15,7 @@ fn notices(irc: &mut Irc) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn an_irc_client_is_told_of_each_new_device_even_if_it_was_offline() {
     let (cluster, laptop) = start(Stores::Embedded, 1);
     let token = add_token(&laptop, &["phone"]);
@@ -35,7 +35,7 @@ fn an_irc_client_is_told_of_each_new_device_even_if_it_was_offline() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn requiring_a_factor_keeps_an_irc_client_that_sends_the_password() {
     let (cluster, laptop) = start(Stores::Embedded, 1);
     cluster.person("bob").register();
@@ -54,7 +54,7 @@ fn requiring_a_factor_keeps_an_irc_client_that_sends_the_password() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn the_audit_trail_has_each_change_of_access_with_the_acting_device() {
     let (cluster, laptop) = start(Stores::Embedded, 1);
     cluster.person("bob").register();

@@ -24,7 +24,7 @@ pub(super) fn assert_has(text: &str, part: &str) {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn the_policy_names_who_lacks_a_factor_and_root_can_restore_access() {
     let (cluster, alice) = start(Stores::Embedded, 1);
     let operator = |code, line| ends(&as_operator(&cluster, &alice, line).output().unwrap(), code);
@@ -66,7 +66,7 @@ fn the_policy_names_who_lacks_a_factor_and_root_can_restore_access() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn administrators_cannot_set_a_password_below_the_minimum() {
     let (cluster, _) = start(Stores::Embedded, 1);
     // Twelve bytes, but eleven characters.
@@ -94,7 +94,7 @@ fn administrators_cannot_set_a_password_below_the_minimum() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_hash_of_unknown_length_is_rejected_while_there_is_a_minimum() {
     let cluster = Cluster::setup().real_hashes().start(1);
     cluster.healthy();
@@ -115,7 +115,7 @@ fn a_hash_of_unknown_length_is_rejected_while_there_is_a_minimum() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_restore_lists_the_factors_and_the_policy_that_it_rolls_back() {
     let (mut cluster, alice) = start(Stores::Embedded, 1);
     let bob = cluster.person("bob");
@@ -137,4 +137,12 @@ fn a_restore_lists_the_factors_and_the_policy_that_it_rolls_back() {
     ] {
         assert_has(&printed, part);
     }
+
+    // The restored users keep the former cluster's ID in theirs, and a sweep must still find them.
+    cluster.up(1);
+    cluster.healthy();
+    let since = jiff::Timestamp::now();
+    assert_eq!(log_in(&cluster, 1, DeviceId([8; 16]), &app.recovery_code()), Ok(()));
+    let sweep = admin_json(&cluster, &format!("user revoke --everybody --added-since {since}"));
+    assert_eq!(sweep["revoked"][0]["id"], DeviceId([8; 16]).to_string());
 }

@@ -1,7 +1,7 @@
 //! Released clients keep their devices, and cannot add one for a user with a second factor.
 
 use super::*;
-use crate::harness::ends;
+use crate::harness::{ends, texts};
 use crate::released::{Release, V0_2_0, per_release};
 
 per_release!(a_released_client_keeps_its_device_and_adds_none);
@@ -32,7 +32,9 @@ fn a_released_client_keeps_its_device_and_adds_none(release: Release) {
     attempts.push(command(&bob.with_password(&"long ".repeat(7)), "chat --send bob"));
     for mut attempt in attempts {
         let output = attempt.output().unwrap();
-        assert!(matches!(output.status.code(), Some(AUTH | 5)), "{attempt:?}: {output:?}");
+        let error = texts(&output).1;
+        let asks_to_upgrade = error.contains("protocol version") || error.contains("factor");
+        assert!(!output.status.success() && asks_to_upgrade, "{attempt:?}: {output:?}");
     }
     assert_eq!(json(&laptop, "devices")["devices"].as_array().unwrap().len(), 2);
     assert!(!cluster.done(&["user", "list"]).contains("bob"));

@@ -27,7 +27,7 @@ fn use_token(cluster: &Cluster, person: &Person, label: &str) -> Irc {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn revoking_an_operators_laptop_follows_its_links_into_other_accounts() {
     let (cluster, alice) = start(Stores::Embedded, 1);
     let mut app = enrol(&alice);
@@ -82,7 +82,7 @@ fn revoking_an_operators_laptop_follows_its_links_into_other_accounts() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn everything_added_since_a_time_is_revoked_or_named() {
     let (cluster, alice) = start(Stores::Embedded, 1);
     let bob = cluster.person("bob");
@@ -127,7 +127,25 @@ fn everything_added_since_a_time_is_revoked_or_named() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn a_sweep_names_new_passwords_operators_and_tokens_of_old_accounts() {
+    let (cluster, _alice) = start(Stores::Embedded, 1);
+    for line in ["user add bob", "user add carol", "bot add ci", "user operator carol on"] {
+        admin(&cluster, 0, line);
+    }
+    let since = jiff::Timestamp::now();
+    for line in ["user operator alice on", "user reset-password bob", "bot token ci"] {
+        admin(&cluster, 0, line);
+    }
+    let sweep = admin_json(&cluster, &format!("user revoke --everybody --added-since {since}"));
+    let spared =
+        sweep["spared"].as_array().unwrap().iter().map(|it| it["revoke"].as_str().unwrap());
+    let commands = ["user operator alice off", "user reset-password bob --link", "bot token ci"];
+    assert_eq!(Vec::from_iter(spared), commands.map(|line| format!("rustchat {line}")));
+}
+
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn a_sweep_of_ten_thousand_users_survives_the_leader() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -155,7 +173,7 @@ fn a_sweep_of_ten_thousand_users_survives_the_leader() {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn each_revocation_names_the_server_that_is_cut_off() {
     let cluster = Cluster::setup().proxied().start(3);
     cluster.healthy();

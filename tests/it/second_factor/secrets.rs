@@ -33,7 +33,7 @@ fn spellings(bytes: &[u8]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn secrets_are_in_no_log_export_or_support_bundle() {
     let mut cluster = Cluster::setup().option("--log-level", "trace").start(3);
     cluster.healthy();

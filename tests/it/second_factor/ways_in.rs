@@ -153,7 +153,7 @@ const WAYS: &[Way] = &[
 ];
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
 fn the_password_alone_opens_nothing_once_the_user_has_enrolled() {
     let (cluster, laptop) = start(Stores::Embedded, 1);
     let other = Cluster::setup().named("west").start(1);

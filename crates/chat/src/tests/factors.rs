@@ -231,6 +231,22 @@ fn a_device_may_repeat_its_login_for_a_while() {
 }
 
 #[test]
+fn a_device_that_has_just_given_a_code_adds_its_spare_devices() {
+    let mut world = World::enrolled();
+    world.log_in_with(11, world.code()).unwrap();
+    let spare = |parent, at_ms| LoginProof::Spare { parent: device(parent), at_ms };
+    let now_ms = world.now_ms;
+    assert_eq!(world.log_in(12, spare(11, now_ms + limits::CODE_RETRY_MS + 1)), Err(CodeNeeded));
+    assert_eq!(world.log_in(12, spare(2, now_ms)), Err(CodeNeeded), "another user's device");
+    for number in [12, 13, 13] {
+        assert_eq!(world.log_in(number, spare(11, now_ms)), Ok(()));
+    }
+    assert_eq!(world.log_in(14, spare(11, now_ms)), Err(CodeNeeded), "one too many");
+    assert_eq!(world.log_in(14, spare(12, now_ms)), Err(CodeNeeded), "it gave no code itself");
+    assert_eq!(world.state.descendants_for(device(1), device(11)).len(), 2);
+}
+
+#[test]
 fn an_overtaken_login_keeps_its_code() {
     let mut world = World::enrolled();
     let late = AddDevice { after: 99, ..world.login_command(1, LoginProof::Code(world.code())) };
@@ -335,6 +351,20 @@ fn changing_the_factor_takes_one_of_its_codes() {
 }
 
 #[test]
+fn one_recovery_code_is_enough_to_replace_a_lost_phone() {
+    let mut world = World::enrolled();
+    world.log_in_with(11, world.code()).unwrap();
+    assert_eq!(world.change(11, world.enrol(&OTHER_SEED), None), Err(CodeNeeded));
+    world.log_in_with(12, world.recovery(0)).unwrap();
+    world.now_ms += limits::CODE_RETRY_MS + 1;
+    assert_eq!(world.change(12, world.enrol(&OTHER_SEED), None), Err(CodeNeeded));
+    world.log_in_with(13, world.recovery(1)).unwrap();
+    assert_eq!(world.change(13, FactorAction::Remove, None), Err(CodeNeeded));
+    assert_eq!(world.change(13, world.enrol(&OTHER_SEED), None), Ok(()));
+    assert_eq!(world.change(13, world.enrol(&SEED), None), Err(CodeNeeded));
+}
+
+#[test]
 fn the_policy_keeps_known_devices_and_makes_new_ones_enrol() {
     let mut world = World::new();
     world.log_in(11, LoginProof::None).unwrap();
@@ -387,7 +417,8 @@ fn an_operator_needs_a_device_that_gave_a_code_of_the_current_factor() {
     for by in [None, Some(11), Some(2), Some(99)] {
         assert_eq!(check(&world, by), Err(DeviceUnconfirmed), "{by:?}");
     }
-    world.change(11, FactorAction::Confirm, Some(world.recovery(0))).unwrap();
+    world.now_ms += STEP_MS;
+    world.change(11, FactorAction::Confirm, Some(world.code())).unwrap();
     assert_eq!(check(&world, Some(11)), Ok(()));
     world.change(11, world.enrol(&OTHER_SEED), Some(world.recovery(1))).unwrap();
     assert_eq!(check(&world, Some(1)), Err(DeviceUnconfirmed));

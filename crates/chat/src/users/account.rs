@@ -5,6 +5,7 @@
 use crate::changes::Changes;
 use crate::command::{RemoveDevice, SessionRef, SetPassword};
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, DeviceId, LoginId, UserId};
 use crate::push::PagingWarning;
 use crate::refusal::Refusal;
@@ -77,6 +78,7 @@ impl State {
         set: &SetPassword,
     ) -> Result<bool, Refusal> {
         self.check_device(set.by, set.user)?;
+        let at_ms = self.access_time();
         let user = self.users.get_mut(&set.user).ok_or(Refusal::NoSuchUser)?;
         if user.password_hash == set.password_hash {
             // Hashes are salted, so the same hash means the same command.
@@ -86,9 +88,14 @@ impl State {
             return Err(Refusal::BadCredentials);
         }
         user.password_hash.clone_from(&set.password_hash);
-        user.count_new_password();
+        user.count_new_password(at_ms);
         changes.users.insert(set.user);
         Ok(true)
+    }
+
+    /// The time to record for a change of access; `None` while the format has no such fields.
+    pub(crate) fn access_time(&self) -> Option<u64> {
+        self.supports(Feature::SecondFactor).then_some(self.meta.last_at_ms)
     }
 
     /// True if a later login of the device has replaced the session. Its commands get no answer.

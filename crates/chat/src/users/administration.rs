@@ -259,6 +259,7 @@ impl State {
             UserAction::CancelPasswordLink => user.account.password_link = PasswordLink::default(),
             UserAction::SetOperator(on) => {
                 user.account.operator = *on;
+                user.account.promoted_at_ms = if *on { self.access_time() } else { None };
                 user.account.was_operator = !on && self.supports(Feature::Leavers);
             }
             UserAction::SetEmergency(on) => user.account.emergency = *on,
@@ -279,7 +280,7 @@ impl State {
     fn reset(&mut self, changes: &mut Changes, user: &mut User, keep_devices: bool) {
         user.password_hash.clear();
         user.account.password_link = PasswordLink::default();
-        user.count_new_password();
+        user.count_new_password(self.access_time());
         if !keep_devices {
             // Anyone who knew the old password could have created tokens, but not hooks.
             let logins = self.valid_devices(user.id).filter(|row| row.hook().is_none());

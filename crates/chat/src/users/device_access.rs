@@ -11,7 +11,7 @@ pub struct DeviceAccess {
     /// When it got its current token. Read it through [`crate::rows::Device::granted_at_ms`].
     pub granted_at_ms: Option<u64>,
     /// When it last became a new device to its user: a repeated login with the same key does not
-    /// count.
+    /// count, but one without a key does.
     pub announced_at_ms: Option<u64>,
     /// It has shown its user the devices that were announced up to this time.
     pub told_upto_ms: Option<u64>,
@@ -28,6 +28,7 @@ pub struct AcceptedCode {
     /// The factor's [`crate::users::factor::Factor::enrolled_at_ms`], so that the code stops
     /// counting when the factor is replaced.
     pub enrolled_at_ms: u64,
+    pub is_recovery: bool,
 }
 
 impl DeviceAccess {

@@ -173,12 +173,21 @@ impl State {
         let known = (is_link || is_same_device).then_some(row);
         let code = self.pass_gate(changes, &Arrival { user, known, proof, attempt: session.0 })?;
         let at_ms = self.meta.last_at_ms;
-        let access = if is_same_device {
+        let mut access = if is_same_device {
             DeviceAccess { granted_at_ms: Some(at_ms), ..row.access.clone() }
         } else {
-            changes.events.push(Event::SecurityChanged { user });
-            DeviceAccess::new(if is_link { row.access.added_by } else { added_by }, at_ms)
+            let added_by = match *proof {
+                LoginProof::Spare { parent, .. } => Some(parent),
+                _ if is_link => row.access.added_by,
+                _ => added_by,
+            };
+            DeviceAccess::new(added_by, at_ms)
         };
+        // IRC clients that send the password have no key, so each login may be somebody else's.
+        if !is_same_device || key.is_empty() {
+            access.announced_at_ms = Some(at_ms);
+            changes.events.push(Event::SecurityChanged { user });
+        }
         Ok(DeviceAccess { code: code.or(access.code), ..access })
     }
 

@@ -1,6 +1,7 @@
 //! A user's second factor: a TOTP secret (RFC 6238) and recovery codes. The parameters are SHA-1,
 //! six digits and 30 s, because authenticator apps ignore any others.
 
+use crate::ids::DeviceId;
 use crate::limits;
 use crate::refusal::Refusal;
 use crate::secret::Secret;
@@ -80,8 +81,8 @@ fn recovery_hash(code: &[u8]) -> Secret<[u8; 32]> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GivenCode {
     pub code: Code,
-    /// The clock of the server that received it, in milliseconds of UNIX time. The log's time would
-    /// not do: it never goes back, so one leader with a clock in the future would break all codes.
+    /// The time by the servers' clocks, in milliseconds of UNIX time. The log's time would not do: it
+    /// never goes back, so clocks that were once in the future would break all codes.
     pub at_ms: u64,
 }
 
@@ -152,12 +153,18 @@ pub enum LoginProof {
     DeviceLink,
     Code(GivenCode),
     Enrolment(Box<Enrolment>),
+    /// A spare device on the machine of `parent`, which has signed this login.
+    Spare {
+        parent: DeviceId,
+        /// See [`GivenCode::at_ms`].
+        at_ms: u64,
+    },
 }
 
 impl LoginProof {
     pub(crate) fn code(&self) -> Option<&GivenCode> {
         match self {
-            Self::None | Self::DeviceLink => None,
+            Self::None | Self::DeviceLink | Self::Spare { .. } => None,
             Self::Code(code) => Some(code),
             Self::Enrolment(enrolment) => Some(&enrolment.code),
         }

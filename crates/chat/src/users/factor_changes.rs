@@ -4,6 +4,7 @@
 use crate::changes::Changes;
 use crate::command::{ChangeFactor, FactorAction};
 use crate::feature::Feature;
+use crate::ids::DeviceId;
 use crate::refusal::Refusal;
 use crate::state::State;
 use crate::users::device_access::AcceptedCode;
@@ -58,7 +59,8 @@ impl State {
                 None
             }
             FactorAction::Enrol(enrolment) => {
-                if self.factor_of(user).is_some() {
+                let is_recovering = self.is_recovering(request.by.device, enrolment.code.at_ms);
+                if self.factor_of(user).is_some() && !is_recovering {
                     // A typo in the new code must not cost the user a recovery code.
                     enrolment.to_factor(0)?;
                     self.spend_current_code(changes, request)?;
@@ -69,6 +71,12 @@ impl State {
         self.edit_device(request.by.device, |row| row.access.code = accepted);
         changes.devices.insert(request.by.device);
         Ok(())
+    }
+
+    /// Whether the device has just given a recovery code. That also allows it to replace the lost
+    /// factor, since it may have been the user's last code.
+    fn is_recovering(&self, device: DeviceId, now_ms: u64) -> bool {
+        self.recent_code(device, now_ms).is_some_and(|code| code.is_recovery)
     }
 
     fn spend_current_code(

@@ -6,12 +6,11 @@ use crate::event::Event;
 use crate::feature::Feature;
 use crate::ids::{DeviceId, UserId};
 use crate::limits;
-use crate::messages::send_numbers::password_devices;
 use crate::refusal::Refusal;
 use crate::rows::{Device, User};
 use crate::state::State;
 use crate::users::device_access::AcceptedCode;
-use crate::users::factor::{Enrolment, Factor, GivenCode, LoginProof};
+use crate::users::factor::{Code, Enrolment, Factor, GivenCode, LoginProof};
 use crate::users::login_policy::{FactorPolicy, LoginPolicy, PasswordTooShort};
 
 /// A login with the password or a link, as the gate sees it.
@@ -29,6 +28,7 @@ impl Factor {
             digest: self.secret.digest(&given.code),
             at_ms: given.at_ms,
             enrolled_at_ms: self.enrolled_at_ms,
+            is_recovery: matches!(given.code, Code::Recovery(_)),
         })
     }
 
@@ -73,11 +73,6 @@ impl State {
         self.user(user)?.account.factor.as_deref()
     }
 
-    /// Whether an IRC client has logged in with the user's current password.
-    pub fn uses_irc_password(&self, user: &User) -> bool {
-        password_devices(user).any(|id| self.device(id).is_some_and(|device| !device.row.revoked))
-    }
-
     /// Whether the device is valid, and has given a code of its user's current factor.
     pub fn is_confirmed(&self, device: &Device) -> bool {
         let both = device.access.code.as_ref().zip(self.factor_of(device.user));
@@ -117,11 +112,34 @@ impl State {
             let is_covered = known.is_some_and(|link| link.granted_at_ms() > factor.enrolled_at_ms);
             return if is_covered { Ok(None) } else { Err(Refusal::UnknownDevice) };
         }
+        if let LoginProof::Spare { parent, at_ms } = *proof {
+            let is_admitted = self.may_add_spare(arrival, parent, at_ms);
+            return if is_admitted { Ok(None) } else { Err(Refusal::CodeNeeded) };
+        }
         let given = proof.code().ok_or(Refusal::CodeNeeded)?;
         if known.is_some_and(|device| factor.is_repeated_by(device, given)) {
             return Ok(None);
         }
         self.spend_code(changes, user, given, attempt).map(Some)
+    }
+
+    /// Whether `parent` has just given a code, and has not added all its spare devices yet.
+    fn may_add_spare(&self, arrival: &Arrival<'_>, parent: DeviceId, now_ms: u64) -> bool {
+        let is_sibling = |row: &&Device| {
+            row.access.added_by == Some(parent) && arrival.known.is_none_or(|own| own.id != row.id)
+        };
+        let siblings = self.devices_of(arrival.user).map(|device| &device.row).filter(is_sibling);
+        self.recent_code(parent, now_ms).is_some()
+            && self.owner(parent) == Some(arrival.user)
+            && siblings.count() < limits::SPARE_DEVICES
+    }
+
+    /// The code of the current factor that this device has given a moment ago, if any.
+    pub(super) fn recent_code(&self, device: DeviceId, now_ms: u64) -> Option<&AcceptedCode> {
+        let row = &self.device(device)?.row;
+        let code = row.access.code.as_deref()?;
+        let is_recent = code.at_ms.abs_diff(now_ms) <= limits::CODE_RETRY_MS;
+        (is_recent && self.is_confirmed(row)).then_some(code)
     }
 
     fn pass_without_factor(

@@ -43,9 +43,10 @@ impl State {
         }
         let added_by = user.account.password_link.origin.and_then(|origin| origin.by);
         self.try_add_device(changes, now_ms, &choice.login, added_by)?;
+        let at_ms = self.access_time();
         if let Some(user) = self.users.get_mut(&id) {
             user.password_hash.clone_from(&choice.password_hash);
-            user.count_new_password();
+            user.count_new_password(at_ms);
             user.account.password_link = PasswordLink::default();
             // A new link that was proposed before this must not end the password.
             user.account.version = user.account.version.saturating_add(1);

@@ -40,7 +40,12 @@ impl LocalDevice {
     /// The device's key; `None` unless it is logged in.
     pub fn login_key(&self) -> Option<DeviceKey> {
         read_token(&self.dir.join("token")).ok()??;
-        DeviceKey::read(&read(&self.dir.join("key")).ok()??)
+        DeviceKey::read(&self.key_file()?)
+    }
+
+    /// The device's key in PKCS #8.
+    pub(crate) fn key_file(&self) -> Option<Vec<u8>> {
+        read(&self.dir.join("key")).ok()?
     }
 
     /// Records that a server has accepted this device's signature of an operator login.

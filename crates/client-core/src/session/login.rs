@@ -175,7 +175,7 @@ impl Session {
                 Some(invite) if account.register => invite.clone(),
                 _ => String::new(),
             },
-            factor: self.factor.input(),
+            factor: self.factor.input(self.cluster, &self.challenge),
         };
         // A device that has stayed logged in after a reset must still use the link.
         let token = if account.uses_link() { None } else { self.identity.token.as_ref() };

@@ -206,7 +206,7 @@ impl Translator {
     }
 
     /// The user's password device with the oldest last login, and a free one if there is any. A
-    /// known one comes first, so that a reconnection is not announced as a new device.
+    /// known one comes first, so that reconnections do not lengthen the list of devices.
     fn password_device(&self, state: &State, name: &str) -> DeviceId {
         let user = UserName::fold(name).ok().and_then(|name| state.user_named(&name));
         let devices = user.into_iter().flat_map(password_devices);
@@ -324,7 +324,8 @@ impl Translator {
                 let code = match refusal {
                     Refusal::NameTaken => "ACCOUNT_EXISTS",
                     Refusal::NameInvalid => "BAD_ACCOUNT_NAME",
-                    Refusal::BadCredentials => "UNACCEPTABLE_PASSWORD",
+                    // The second one stands for the refusals of the login policy.
+                    Refusal::BadCredentials | Refusal::Version => "UNACCEPTABLE_PASSWORD",
                     _ => "TEMPORARILY_UNAVAILABLE",
                 };
                 self.out.reply(self.fail(&["REGISTER", code, &attempt.name], why));

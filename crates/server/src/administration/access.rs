@@ -11,14 +11,12 @@ use crate::listener::Connection;
 use crate::login_limits::LoginPermit;
 use crate::login_limits::passwords::{Claim, PasswordError};
 use crate::session::signature;
-use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::State;
 use rustchat_net::connection::{ConnError, into_stream};
 use rustchat_net::tls::Hint;
 use rustchat_wire::client::{decode_request, encode_reply, with_older_refusals};
-use rustchat_wire::message::{Challenge, ClientFeatures, Credentials, FactorInput, Reply, Request};
+use rustchat_wire::message::{Challenge, ClientFeatures, Credentials, Reply, Request};
 use rustchat_wire::proof;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -124,25 +122,12 @@ async fn operator(
     let is_correct = admin.passwords.verify(claim).await.map_err(LoginError::Deferred)?.is_some();
     let (Some(user), true) = (user, is_correct) else { return Err(Refusal::BadCredentials.into()) };
     let device = admin.server.state.read(|r| {
-        let device = signer(&r.state, user.id, challenge, &credentials.factor);
+        let device = signature::signer(&r.state, challenge, &credentials.factor);
+        let device = device.filter(|id| r.state.owner(*id) == Some(user.id));
         r.state.check_operator(user.id, device).map(|()| device)
     })?;
     admin.audit.record(Entry::login(name.as_str(), from, "operator").with_device(device));
     Ok(OperatorAccount { user: user.id, name: name.to_string(), passwords: user.passwords, device })
-}
-
-/// The user's valid device that has signed this login, if any.
-fn signer(
-    state: &State,
-    user: UserId,
-    challenge: &Challenge,
-    input: &FactorInput,
-) -> Option<DeviceId> {
-    let row = &state.device(input.device?)?.row;
-    let text = proof::operator_login(state.meta().cluster, row.id, challenge);
-    // Any signature passes for a device without a key.
-    let is_signed = !row.key.is_empty() && signature::verify(&row.key, &text, &input.signature);
-    (is_signed && row.user == user && !row.revoked).then_some(row.id)
 }
 
 /// Checks that the caller is the member with this node ID. Without TLS only its address can be

@@ -2,7 +2,6 @@
 //! has applied it, and answered then.
 
 use super::audit_note::AuditNote;
-use super::factor::read_code;
 use super::phase::{Account, PendingChange};
 use super::{Failure, Output, PasswordChange, Query, Session};
 use rustchat_chat::command::{
@@ -32,15 +31,6 @@ fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
     devices.sort_by_key(|d| (d.row.revoked, Reverse(d.row.seen_at_ms), d.row.id));
     devices.truncate(limits::DEVICES_LISTED);
     devices
-}
-
-/// The answer to a request whose password could not be checked.
-pub(super) const fn refusal_of(failure: Failure) -> Refusal {
-    match failure {
-        Failure::NoQuorum => Refusal::NoMajority,
-        Failure::Busy(_) => Refusal::Overloaded,
-        Failure::NoHolder | Failure::Failed => Refusal::StoreUnavailable,
-    }
 }
 
 impl Session {
@@ -142,7 +132,7 @@ impl Session {
         now: Instant,
     ) -> Option<&mut PendingChange> {
         let NewToken { device, token_hash, label, no_replay, code } = token;
-        let code = match read_code(&code) {
+        let code = match self.read_code(&code) {
             Ok(code) => code,
             Err(why) => {
                 self.refuse(request, Refusal::WrongCode, why.to_string());
@@ -206,7 +196,7 @@ impl Session {
                 return self.settle(request, Ok(Reply::Done { request }));
             }
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
-            Err(failure) => return self.settle(request, Err(refusal_of(failure))),
+            Err(failure) => return self.settle(request, Err(failure.refusal())),
         };
         let change = ChangeId(self.unique());
         let by = own.session();
@@ -238,18 +228,28 @@ impl Session {
         if let Some(change) = self.changes.remove(&id) {
             let request = change.request;
             self.audit_notes.push(AuditNote::ChangeSettled { id, result });
-            if let (Ok(()), Command::RemoveDevice(remove)) = (result, &change.command)
-                && remove.device != remove.by.device
-            {
-                self.warn_of_descendants(remove);
-            }
-            if let (Ok(()), Command::SetAttribute(set)) = (result, &change.command)
-                && let Attribute::TeamMembers { team, .. } = &set.attribute
-            {
-                self.warn_about_team(team);
+            if result.is_ok() {
+                self.warn_after_change(&change.command);
             }
             let answer = change.link.map_or(Reply::Done { request }, Reply::DeviceLink);
             self.settle(request, result.map(|()| answer));
+        }
+    }
+
+    fn warn_after_change(&mut self, command: &Command) {
+        match command {
+            Command::RemoveDevice(remove) if remove.device != remove.by.device => {
+                self.warn_of_descendants(remove);
+                self.warn_of_unreached_servers();
+            }
+            Command::SetPassword(set) if !set.keep_devices => self.warn_of_unreached_servers(),
+            Command::SetAttribute(SetAttribute {
+                attribute: Attribute::TeamMembers { team, .. },
+                ..
+            }) => {
+                self.warn_about_team(team);
+            }
+            _ => {}
         }
     }
 

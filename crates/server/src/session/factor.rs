@@ -2,7 +2,7 @@
 //! Apply decides whether a code is right.
 
 use super::phase::Account;
-use super::{Failure, Query, Session, Verified};
+use super::{Failure, Query, Session, Verified, signature};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rustchat_chat::command::{self, AccountCommand, Command, FactorAction};
 use rustchat_chat::feature::Feature;
@@ -11,36 +11,48 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::secret::Secret;
 use rustchat_chat::users::factor::{Code, FactorSeed, GivenCode, LoginProof};
 use rustchat_chat::users::password::check_length;
-use rustchat_os::clock::now_ms;
 use rustchat_wire::message::{
     ChangeFactor, FactorChange, FactorInput, FactorOffer, Reply, is_request_number,
 };
 use tokio::time::Instant;
+
+const WRONG_NEW_CODE: &str =
+    "this code does not match the new key: check it and your phone's clock";
 
 /// A typed text that cannot be a code. It never reaches the log, since it may be a password.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("a code has 6 digits, and a recovery code has 20 digits and letters: check what you typed")]
 pub(super) struct MalformedCode;
 
-/// Reads a typed code; `None` if it is empty.
-pub(super) fn read_code(typed: &Secret<String>) -> Result<Option<GivenCode>, MalformedCode> {
-    if typed.0.is_empty() {
-        return Ok(None);
-    }
-    let code = Code::parse(&typed.0).ok_or(MalformedCode)?;
-    Ok(Some(GivenCode { code, at_ms: now_ms() }))
-}
-
 impl Session {
+    /// Reads a typed code; `None` if it is empty.
+    pub(super) fn read_code(
+        &self,
+        typed: &Secret<String>,
+    ) -> Result<Option<GivenCode>, MalformedCode> {
+        if typed.0.is_empty() {
+            return Ok(None);
+        }
+        let code = Code::parse(&typed.0).ok_or(MalformedCode)?;
+        Ok(Some(GivenCode { code, at_ms: self.context.clock.now_ms() }))
+    }
+
     /// The proof for a login's command. The caller has rejected a malformed code.
     pub(super) fn login_proof(&self, input: &FactorInput) -> LoginProof {
-        let is_supported = self.context.state.require(Feature::SecondFactor).is_ok();
-        match (read_code(&input.code), &input.seed) {
-            (Ok(Some(code)), Some(seed)) if is_supported => {
+        if self.context.state.require(Feature::SecondFactor).is_err() {
+            return LoginProof::None;
+        }
+        let challenge = self.challenge();
+        let parent = self.context.state.read(|r| signature::signer(&r.state, &challenge, input));
+        match (self.read_code(&input.code), &input.seed, parent) {
+            (Ok(Some(code)), Some(seed), _) => {
                 LoginProof::Enrolment(Box::new(seed.enrolment(code)))
             }
-            (Ok(Some(code)), None) if is_supported => LoginProof::Code(code),
-            _ => LoginProof::None,
+            (Ok(Some(code)), None, _) => LoginProof::Code(code),
+            (_, _, Some(parent)) => {
+                LoginProof::Spare { parent, at_ms: self.context.clock.now_ms() }
+            }
+            (_, _, None) => LoginProof::None,
         }
     }
 
@@ -49,16 +61,18 @@ impl Session {
         if !text.is_empty() || !refusal.is_about_login_policy() {
             return text;
         }
-        let delay_ms = self.context.state.read(|r| {
+        let now_ms = self.context.clock.now_ms();
+        let factor_delay = self.context.state.read(|r| {
             let claimed = || Some(r.state.user_named(self.claimed_name.as_ref()?)?.id);
             let user = self.phase.account().map(|own| own.user).or_else(claimed)?;
-            r.state.factor_of(user)?.delay_ms(now_ms())
+            Some(r.state.factor_of(user)?.delay_ms(now_ms))
         });
         let wait = |delay_ms: u64| match delay_ms.div_ceil(1000) {
             seconds @ ..=120 => format!("{seconds} s"),
             seconds => format!("{} minutes", seconds.div_ceil(60)),
         };
-        match (refusal, delay_ms.map(wait)) {
+        match (refusal, factor_delay.flatten().map(wait)) {
+            (Refusal::WrongCode, _) if factor_delay.is_none() => WRONG_NEW_CODE.to_owned(),
             (Refusal::CodeDelayed, Some(wait)) => {
                 format!("too many wrong codes: try again in {wait}, or use a recovery code")
             }
@@ -125,20 +139,20 @@ impl Session {
         own: Account,
         change: &ChangeFactor,
     ) -> Result<command::ChangeFactor, String> {
-        let read = |typed| read_code(typed).map_err(|why| why.to_string());
+        let id = ChangeId(self.unique());
+        let read = |typed| self.read_code(typed).map_err(|why| why.to_string());
         let action = match &change.action {
             FactorChange::Remove => FactorAction::Remove,
             FactorChange::Confirm => FactorAction::Confirm,
             FactorChange::Enrol { seed, code } => {
                 let code = read(code)?.filter(|code| seed.secret().step_of(code).is_some());
-                let why = "this code does not match the new key: check it and your phone's clock";
-                FactorAction::Enrol(Box::new(seed.enrolment(code.ok_or(why)?)))
+                FactorAction::Enrol(Box::new(seed.enrolment(code.ok_or(WRONG_NEW_CODE)?)))
             }
         };
         Ok(command::ChangeFactor {
             user: own.user,
             by: own.session(),
-            change: ChangeId(self.unique()),
+            change: id,
             passwords: 0,
             code: read(&change.code)?,
             action,
@@ -161,7 +175,7 @@ impl Session {
                 self.record_refused_change(&command, Refusal::BadCredentials);
                 self.settle(request, Err(Refusal::BadCredentials));
             }
-            Err(failure) => self.settle(request, Err(super::account::refusal_of(failure))),
+            Err(failure) => self.settle(request, Err(failure.refusal())),
         }
     }
 

@@ -1,6 +1,5 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
-use super::factor::read_code;
 use super::login_attempt::{FactorUse, LoginResult};
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
 use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
@@ -232,7 +231,7 @@ impl Session {
             self.refuse_login(Refusal::BadCredentials, why.to_string());
             return None;
         }
-        if let Err(why) = read_code(&credentials.factor.code) {
+        if let Err(why) = self.read_code(&credentials.factor.code) {
             self.refuse_login(Refusal::WrongCode, why.to_string());
             return None;
         }
@@ -333,11 +332,11 @@ impl Session {
         credentials: Credentials,
         wrong: Refusal,
     ) {
-        let proof = self.login_proof(&credentials.factor);
-        let Credentials { password, key, .. } = credentials;
+        let Credentials { password, key, factor, .. } = credentials;
+        let factor = Box::new(factor);
         self.queue_password(Query::Verify { name: name.clone(), password });
         self.phase =
-            Phase::Login { device, attempt: Attempt::Verifying { name, key, proof, wrong } };
+            Phase::Login { device, attempt: Attempt::Verifying { name, key, factor, wrong } };
     }
 
     /// Takes the attempt in progress. The client may then try again.
@@ -408,7 +407,9 @@ impl Session {
                 self.refuse_login(wrong, "");
             }
             (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
-            (Attempt::Verifying { name, key, proof, .. }, Ok(Some(verified))) => {
+            (Attempt::Verifying { name, key, factor, .. }, Ok(Some(verified))) => {
+                // Only now, after the quorum read, does the state have the signing device.
+                let proof = self.login_proof(&factor);
                 let after = self.epoch(device);
                 self.add_device(
                     NewDevice {

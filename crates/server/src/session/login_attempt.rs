@@ -27,6 +27,7 @@ pub(super) enum FactorUse {
     Code,
     RecoveryCode,
     Enrolment,
+    Spare,
 }
 
 impl FactorUse {
@@ -42,6 +43,7 @@ impl FactorUse {
             LoginProof::Code(GivenCode { code: Code::Totp(_), .. }) => Self::Code,
             LoginProof::Code(GivenCode { code: Code::Recovery(_), .. }) => Self::RecoveryCode,
             LoginProof::Enrolment(_) => Self::Enrolment,
+            LoginProof::Spare { .. } => Self::Spare,
         }
     }
 }
@@ -74,6 +76,7 @@ impl LoginAttempt {
             FactorUse::None => "",
             FactorUse::Code => ", and gave a code",
             FactorUse::RecoveryCode => ", and gave a recovery code",
+            FactorUse::Spare => ", as a spare of a device that gave a code",
             FactorUse::Enrolment => ", and set up a second factor",
         };
         let entry = Entry::login(self.user, from, via).with_device(self.device);

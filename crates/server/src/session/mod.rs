@@ -52,6 +52,7 @@ pub(crate) use audit_note::AuditNote;
 pub(crate) use output::Failure;
 pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
 
+use super::cluster_clock::ClusterClock;
 use super::hub::{Ending, SessionEvent, SessionEvents};
 use super::presence::Presence;
 use super::push::PushConfig;
@@ -95,6 +96,7 @@ pub(crate) struct SessionContext {
     pub presence: Presence,
     pub read_limit: ReadLimit,
     pub push: PushConfig,
+    pub clock: ClusterClock,
 }
 
 /// How a client has reached this server. Only the client port serves other purposes than chat.

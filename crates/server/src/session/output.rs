@@ -11,6 +11,7 @@ use rustchat_chat::command::{Advance, ChangeFactor, Command, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{FullName, UserName};
+use rustchat_chat::refusal::Refusal;
 use rustchat_chat::secret::Secret;
 use rustchat_wire::files::{FileRange, UploadPart};
 use rustchat_wire::message::{
@@ -196,6 +197,17 @@ pub(crate) enum Failure {
     NoHolder,
     /// The store failed, or the server stops.
     Failed,
+}
+
+impl Failure {
+    /// The answer to a request whose password could not be checked.
+    pub(super) const fn refusal(self) -> Refusal {
+        match self {
+            Self::NoQuorum => Refusal::NoMajority,
+            Self::Busy(_) => Refusal::Overloaded,
+            Self::NoHolder | Self::Failed => Refusal::StoreUnavailable,
+        }
+    }
 }
 
 impl From<PasswordError> for Failure {

@@ -15,7 +15,6 @@ use rustchat_chat::rows::User;
 use rustchat_chat::secret::Secret;
 use rustchat_chat::state::State;
 use rustchat_chat::users::factor::LoginProof;
-use rustchat_os::clock::now_ms;
 use rustchat_wire::message::NewToken;
 use rustchat_wire::web::{LinkSecret, Pairing, link_hash};
 use std::time::Duration;
@@ -65,7 +64,8 @@ impl Session {
 
     pub(super) fn pair(&mut self, device: DeviceId, pairing: &Pairing, now: Instant) {
         let state = &self.context.state;
-        let user = match state.read(|r| owner(&r.state, device, &pairing.secret).cloned()) {
+        let now_ms = self.context.clock.now_ms();
+        let user = match state.read(|r| owner(&r.state, device, &pairing.secret, now_ms).cloned()) {
             Ok(user) => user,
             Err(refusal) => return self.refuse_login(refusal, ""),
         };
@@ -86,11 +86,16 @@ impl Session {
 }
 
 /// The user who has made this link, if it is still valid.
-fn owner<'a>(state: &'a State, device: DeviceId, secret: &LinkSecret) -> Result<&'a User, Refusal> {
+fn owner<'a>(
+    state: &'a State,
+    device: DeviceId,
+    secret: &LinkSecret,
+    now_ms: u64,
+) -> Result<&'a User, Refusal> {
     state.require(Feature::PairingLinks)?;
     let row = &state.device(device).ok_or(Refusal::UnknownDevice)?.row;
     // The log's time never goes back, but stands still between entries.
-    let now_ms = now_ms().max(state.meta().last_at_ms);
+    let now_ms = now_ms.max(state.meta().last_at_ms);
     let age = Duration::from_millis(now_ms.saturating_sub(row.added_at_ms));
     // `blake3::Hash` compares in constant time.
     let is_correct = blake3::Hash::from_bytes(row.token_hash) == link_hash(secret);

@@ -10,7 +10,6 @@ use rustchat_chat::ids::{DeviceId, LoginId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
-use rustchat_os::clock::now_ms;
 use rustchat_wire::invitation::INVALID_LINK;
 use rustchat_wire::message::Credentials;
 use tokio::time::Instant;
@@ -86,9 +85,10 @@ impl Session {
 
     fn owner_of_link(&self, name: &UserName, credentials: &Credentials) -> Option<User> {
         let code_hash = link_hash(credentials)?;
+        let now_ms = self.context.clock.now_ms();
         self.context.state.read(|r| {
             let user = r.state.user_named(name)?;
-            r.state.may_choose_password(user, &code_hash, now_ms()).then(|| user.clone())
+            r.state.may_choose_password(user, &code_hash, now_ms).then(|| user.clone())
         })
     }
 }

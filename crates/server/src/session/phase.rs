@@ -8,8 +8,7 @@ use rustchat_chat::command::{Command, Requester, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LoginId, Seq, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::users::factor::LoginProof;
-use rustchat_wire::message::{Credentials, PublicKey};
+use rustchat_wire::message::{Credentials, FactorInput, PublicKey};
 use rustchat_wire::web::{DeviceLink, Pairing};
 use std::collections::BTreeMap;
 use tokio::time::Instant;
@@ -129,7 +128,7 @@ pub(super) enum Attempt {
     /// Hashes a new user's password.
     Hashing { name: UserName, credentials: Credentials },
     /// Checks a known user's password. `wrong` is the answer if it is wrong.
-    Verifying { name: UserName, key: Option<PublicKey>, proof: LoginProof, wrong: Refusal },
+    Verifying { name: UserName, key: Option<PublicKey>, factor: Box<FactorInput>, wrong: Refusal },
     /// This server does not accept the token. Waits for a quorum read, since its state may be
     /// behind.
     Token(TokenProof),

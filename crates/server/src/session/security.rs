@@ -133,6 +133,18 @@ impl Session {
         self.send(Reply::Descendants { request, devices });
     }
 
+    /// Tells a user who has revoked devices if some servers may not know of it.
+    pub(super) fn warn_of_unreached_servers(&mut self) {
+        let unreached = self.cluster.voters.saturating_sub(self.cluster.live);
+        if unreached > 0 && self.knows(ClientFeatures::WARNINGS) {
+            self.warn(format!(
+                "{unreached} of {} servers cannot be reached. A server that is cut off lets revoked \
+                 devices read for up to 24 hours: if one was stolen, tell an administrator",
+                self.cluster.voters
+            ));
+        }
+    }
+
     /// Tells a client that cannot ask for descendants which ones its revocation has left.
     pub(super) fn warn_of_descendants(&mut self, remove: &RemoveDevice) {
         if self.knows(ClientFeatures::SECOND_FACTOR) || !self.knows(ClientFeatures::WARNINGS) {

@@ -96,7 +96,7 @@ fn request(
 
 fn login(add: &AddDevice, answer: Answer) -> Login {
     let (code, enrolment) = match &add.proof {
-        LoginProof::None | LoginProof::DeviceLink => (None, None),
+        LoginProof::None | LoginProof::DeviceLink | LoginProof::Spare { .. } => (None, None),
         LoginProof::Code(code) => (Some(given_code(code)), None),
         LoginProof::Enrolment(new) => (Some(given_code(&new.code)), Some(enrolment(new))),
     };

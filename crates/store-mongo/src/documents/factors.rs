@@ -31,7 +31,7 @@ document!(DeviceAccess {
     code: Sparse,
 });
 
-document!(AcceptedCode { digest, at_ms as "at": Date, enrolled_at_ms as "enrolled_at": Date });
+document!(AcceptedCode { digest, at_ms as "at": Date, enrolled_at_ms as "enrolled_at": Date, is_recovery });
 
 words!(FactorPolicy { "off": Off, "operators": Operators, "all": Everyone });
 value!(Secret<[u8; 32]>, |hash| hash.0.to_bson(), |bson| Value::from_bson(bson).ok().map(Self));

@@ -34,6 +34,8 @@ document!(Account {
     identity: Sparse,
     drill: Sparse,
     factor: Sparse,
+    password_changed_at_ms: Sparse,
+    promoted_at_ms: Sparse,
 });
 
 document!(PasswordLink {

@@ -85,9 +85,8 @@ pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
         | Refusal::TooManyMutes
         | Refusal::WrongDrillCode
         | Refusal::TooManyUrgent => (ClientFeatures::PUSH, Refusal::NotAllowed),
-        newer if newer.is_about_login_policy() => {
-            (ClientFeatures::SECOND_FACTOR, Refusal::BadCredentials)
-        }
+        // Released clients show their own sentence for a code. This one leads the user to upgrade.
+        newer if newer.is_about_login_policy() => (ClientFeatures::SECOND_FACTOR, Refusal::Version),
         _ => return refusal,
     };
     if features.contains(needed) { refusal } else { older }

@@ -127,6 +127,8 @@ conversion!(struct Account = pb::AccountRow {
     identity,
     drill: unless_default,
     factor: _,
+    password_changed_at_ms,
+    promoted_at_ms,
 });
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,

@@ -36,6 +36,9 @@ impl Convert<Option<pb::LoginProof>> for LoginProof {
         let proof = match self {
             Self::None => return None,
             Self::DeviceLink => Proof::DeviceLink(pb::FactorFlag {}),
+            &Self::Spare { parent, at_ms } => {
+                Proof::Spare(pb::SpareDevice { parent: parent.to_pb(), at_ms })
+            }
             Self::Code(code) => Proof::Code(code.to_pb()),
             Self::Enrolment(enrolment) => Proof::Enrolment(enrolment.to_pb()),
         };
@@ -46,6 +49,9 @@ impl Convert<Option<pb::LoginProof>> for LoginProof {
         let Some(pb::LoginProof { proof }) = message else { return Ok(Self::None) };
         Ok(match proof.ok_or(WireError::Field("proof of a login"))? {
             Proof::DeviceLink(pb::FactorFlag {}) => Self::DeviceLink,
+            Proof::Spare(pb::SpareDevice { parent, at_ms }) => {
+                Self::Spare { parent: Convert::from_pb(parent)?, at_ms }
+            }
             Proof::Code(code) => Self::Code(Convert::from_pb(code)?),
             Proof::Enrolment(enrolment) => Self::Enrolment(Convert::from_pb(enrolment)?),
         })
@@ -98,4 +104,5 @@ conversion!(struct AcceptedCode = pb::AcceptedCodeRow {
     digest: fixed("digest of a code"),
     at_ms,
     enrolled_at_ms,
+    is_recovery,
 });

@@ -13,7 +13,7 @@ pub struct FactorInput {
     pub code: Secret<String>,
     /// From a [`FactorOffer`], to enrol. The code then belongs to that factor.
     pub seed: Option<FactorSeed>,
-    /// For an operator's login: a device that has given a code.
+    /// For the login of an operator or a spare device: a device that has given a code.
     pub device: Option<DeviceId>,
     /// That device's signature over [`crate::proof::operator_login`].
     pub signature: Bytes,

@@ -28,7 +28,8 @@ fn enrolment(rng: &mut StdRng) -> Box<Enrolment> {
 }
 
 pub(super) fn proof(rng: &mut StdRng) -> LoginProof {
-    match rng.random_range(0..4) {
+    match rng.random_range(0..5) {
+        4 => LoginProof::Spare { parent: device(rng), at_ms: rng.random() },
         0 => LoginProof::None,
         1 => LoginProof::DeviceLink,
         2 => LoginProof::Code(code(rng)),
@@ -76,8 +77,8 @@ pub(super) fn factor(rng: &mut StdRng) -> Box<Factor> {
 
 pub(super) fn access(rng: &mut StdRng) -> DeviceAccess {
     let code = |rng: &mut StdRng| {
-        let (digest, at_ms, enrolled_at_ms) = rng.random();
-        Box::new(AcceptedCode { digest, at_ms, enrolled_at_ms })
+        let (digest, at_ms, enrolled_at_ms, is_recovery) = rng.random();
+        Box::new(AcceptedCode { digest, at_ms, enrolled_at_ms, is_recovery })
     };
     DeviceAccess {
         added_by: some(rng, device),

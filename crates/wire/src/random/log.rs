@@ -358,6 +358,8 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         identity: list(rng, 0, text),
         drill: some(rng, push_log::drill).unwrap_or_default(),
         factor: some(rng, factors::factor),
+        password_changed_at_ms: some(rng, Rng::random),
+        promoted_at_ms: some(rng, Rng::random),
     };
     rows::User {
         id: user(rng),

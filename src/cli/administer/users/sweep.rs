@@ -145,8 +145,8 @@ fn report_remains(all: &Document) {
         spared.iter().for_each(|it| warn(&format!("  {}  # {}", it.revoke, it.text)));
     }
     warn(
-        "passwords and roles are unchanged, and a stolen password still works: `rustchat events \
-         --kind audit` shows who has changed or used them",
+        "a stolen password still works, and roles in rooms are unchanged: `rustchat events --kind \
+         audit` shows who has used or changed them",
     );
 }
 

@@ -20,6 +20,7 @@ use rustchat_wire::message::DeviceInfo;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::io::{self, IsTerminal};
 
 /// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
 /// answers in time.
@@ -131,14 +132,16 @@ pub(super) fn table<'a>(
     let time = |title| Column::left(title, 26);
     let [fourth, fifth] = titles.map(Column::fit);
     let devices: Vec<_> = devices.collect();
-    // Without it, the table is that of earlier releases.
-    let has_origins = devices.iter().any(|(device, _)| device.added_by.is_some());
+    // Scripts get the table of earlier releases.
+    let has_origins =
+        io::stdout().is_terminal() && devices.iter().any(|(device, _)| device.added_by.is_some());
     let origin = Column::fit(if has_origins { "ADDED BY" } else { "" });
     let id = Column::left("DEVICE", 14);
     let columns = [id, time("ADDED"), time("LAST LOGIN"), fourth, fifth, origin];
     let rows = devices.into_iter().map(|(device, cells)| {
         let [fourth, fifth] = cells.map(|cell| printable(cell).into_owned());
-        let origin = device.added_by.map(short).unwrap_or_default();
+        let origin =
+            if has_origins { device.added_by.map(short) } else { None }.unwrap_or_default();
         [short(device.id), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth, origin]
     });
     lay_out(columns, rows).join("\n")

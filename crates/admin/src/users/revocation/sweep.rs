@@ -19,6 +19,7 @@ use rustchat_chat::text::time::rfc3339;
 use rustchat_os::clock::now_ms;
 use rustchat_server::administration::AdminState;
 use rustchat_wire::invitation;
+use std::ops::Bound;
 
 /// The most users in one request. Apply waits while their devices are read.
 const PAGE_USERS: usize = 250;
@@ -39,7 +40,11 @@ pub(crate) async fn handle(
             rfc3339(until_ms)
         )));
     }
-    let (users, next) = server.state.read(|r| page_after(&r.state, request.after.as_deref()));
+    let malformed = || AdminError::malformed("`after` is not the `next` of an earlier answer");
+    let after =
+        request.after.as_deref().map(|id| UserId::parse(id).ok_or_else(malformed)).transpose()?;
+    let (users, next) = server.state.read(|r| page_after(&r.state, after));
+    let next = next.map(|id| id.to_string());
     let own_device = caller.device();
     let page = Page { users, since_ms: request.added_since_ms, until_ms, own_device };
     let (planned, lose_push, mut spared) = server.state.read(|r| {
@@ -67,15 +72,14 @@ pub(crate) async fn handle(
 }
 
 /// The next users in the order of their IDs, which a rename cannot change, and where to continue.
-fn page_after(chat: &Chat, after: Option<&str>) -> (Vec<UserId>, Option<String>) {
-    let cluster = chat.meta().cluster;
-    let number = after.and_then(|number| number.parse().ok()).unwrap_or(0);
-    let following = chat.users_after(std::ops::Bound::Excluded(UserId { cluster, number }));
+fn page_after(chat: &Chat, after: Option<UserId>) -> (Vec<UserId>, Option<UserId>) {
+    let following = chat.users_after(after.map_or(Bound::Unbounded, Bound::Excluded));
     let mut users: Vec<UserId> = Vec::new();
     let mut devices = 0;
-    for user in following.take_while(|user| user.id.cluster == cluster) {
+    // Users from before a restore have the ID of the former cluster in theirs.
+    for user in following.filter(|user| chat.is_local(user.id)) {
         if users.len() >= PAGE_USERS || devices >= PAGE_DEVICES {
-            let next = users.last().map(|last| last.number.to_string());
+            let next = users.last().copied();
             return (users, next);
         }
         users.push(user.id);
@@ -130,9 +134,17 @@ impl Page {
     }
 
     fn spared(&self, chat: &Chat) -> Vec<Spared> {
-        let of_user = |user: &User| match user.account.bot {
-            true => self.spared_of_bot(chat, user),
-            false => self.spared_of_person(chat, user),
+        let of_user = |user: &User| {
+            let mut all = match user.account.bot {
+                true => self.spared_of_bot(chat, user),
+                false => self.spared_of_person(chat, user),
+            };
+            if user.account.promoted_at_ms >= Some(self.since_ms) {
+                let text = format!("{} has become an operator", user.name);
+                let revoke = format!("rustchat user operator {} off", user.name);
+                all.push(spared("operator", text, revoke));
+            }
+            all
         };
         self.users(chat).filter(|user| user.is_active()).flat_map(of_user).collect()
     }
@@ -140,7 +152,8 @@ impl Page {
     fn spared_of_bot(&self, chat: &Chat, bot: &User) -> Vec<Spared> {
         let name = &bot.name;
         let mut all = Vec::new();
-        let mut is_new = bot.registered_at_ms >= self.since_ms && !bot.password_hash.is_empty();
+        let token_at_ms = bot.account.password_changed_at_ms.unwrap_or(bot.registered_at_ms);
+        let mut is_new = token_at_ms >= self.since_ms && !bot.password_hash.is_empty();
         for row in self.recent_devices(chat, bot.id) {
             match row.hook() {
                 Some(room) => all.push(spared(
@@ -152,7 +165,7 @@ impl Page {
             }
         }
         if is_new {
-            let text = format!("the bot {name} is new, or has a new device");
+            let text = format!("the bot {name} is new, or has a new token or device");
             all.push(spared("bot", text, format!("rustchat bot token {name}")));
         }
         all
@@ -164,6 +177,11 @@ impl Page {
         if user.registered_at_ms >= self.since_ms {
             let text = format!("the account {name} is new");
             all.push(spared("user", text, format!("rustchat user disable {name}")));
+        }
+        if user.account.password_changed_at_ms >= Some(self.since_ms) && !user.awaits_password() {
+            let text = format!("the password of {name} is new");
+            let revoke = format!("rustchat user reset-password {name} --link");
+            all.push(spared("password", text, revoke));
         }
         if user.account.factor.as_ref().is_some_and(|it| it.enrolled_at_ms >= self.since_ms) {
             let text = format!("the second factor of {name} is new");
@@ -217,7 +235,7 @@ mod tests {
         chat.apply(2, &(0..count).map(add).collect::<Vec<_>>());
         let (mut seen, mut next) = page_after(&chat, None);
         while next.is_some() {
-            let page = page_after(&chat, next.as_deref());
+            let page = page_after(&chat, next);
             assert!(page.0.len() <= PAGE_USERS);
             seen.extend(page.0);
             next = page.1;

@@ -93,6 +93,18 @@ fn a_revoked_device_that_logs_in_again_is_new() {
 }
 
 #[test]
+fn each_password_login_without_a_key_is_announced() {
+    let mut world = World::new();
+    for _ in 0..2 {
+        world.see(1, u64::MAX);
+        let mut login = world.login_command(11, LoginProof::None);
+        login.device_key.clear();
+        world.apply(&Command::AddDevice(login)).unwrap();
+        assert_eq!(world.unseen(1), [11]);
+    }
+}
+
+#[test]
 fn each_device_is_told_of_later_ones_until_it_has_shown_them() {
     let mut world = World::chain();
     assert_eq!(world.unseen(1), [11, 12, 13, 21, 22, 23]);

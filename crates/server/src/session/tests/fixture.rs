@@ -92,6 +92,7 @@ impl Server {
             presence: Default::default(),
             read_limit: self.read_limit.clone(),
             push: self.push.clone(),
+            clock: Default::default(),
         })
     }
 }
