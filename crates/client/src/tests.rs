@@ -31,9 +31,17 @@ fn released_requests_keep_their_bytes() {
         for _ in 0..1000 {
             let mut request = random::request(rng);
             // No release had the other fields.
-            if let Request::Search(search) = &mut request {
-                let released: crate::frames::Search = search.clone().convert();
-                *search = released.convert();
+            match &mut request {
+                Request::Search(search) => {
+                    let released: crate::frames::Search = search.clone().convert();
+                    *search = released.convert();
+                }
+                Request::Register(login) | Request::Login(login) => {
+                    login.factor = Default::default()
+                }
+                Request::NewToken { token, .. } => token.code = Default::default(),
+                Request::Revoke { with_descendants, .. } => *with_descendants = false,
+                _ => {}
             }
             let with_changes = match &request {
                 Request::Fetch(fetch) => fetch.with_changes,
@@ -62,6 +70,9 @@ fn released_replies_survive_a_round_trip() {
             // No release had these fields.
             match &mut reply {
                 Reply::Matches(matches) => matches.rooms.clear(),
+                Reply::Devices { devices, .. } => {
+                    devices.iter_mut().for_each(|it| it.added_by = None)
+                }
                 Reply::Where(found) => found.far_apart = false,
                 Reply::MemberList { open_topic, voiced, members, .. } => {
                     members.iter_mut().for_each(|member| member.since = Default::default());

@@ -2,12 +2,20 @@
 
 use super::*;
 use crate::factor_terminal::totp;
-use crate::harness::{over_every_store, texts, wait_until};
+use crate::harness::{texts, wait_until};
 use rustchat_chat::limits;
 
-over_every_store! {
-    #[ignore = "needs zbarimg and oathtool: tests/all"]
-    a_code_works_once_and_a_login_survives_the_leader,
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn in_the_embedded_store() {
+    a_code_works_once_and_a_login_survives_the_leader(Stores::Embedded);
+}
+
+#[cfg(feature = "mongodb")]
+#[test]
+#[ignore = "needs a MongoDB server and zbarimg and oathtool: tests/all"]
+fn in_mongodb() {
+    a_code_works_once_and_a_login_survives_the_leader(Stores::Mongo);
 }
 
 /// Sends one login to each server before reading any answer.

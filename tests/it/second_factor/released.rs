@@ -4,7 +4,10 @@ use super::*;
 use crate::harness::{ends, texts};
 use crate::released::{Release, V0_2_0, per_release};
 
-per_release!(a_released_client_keeps_its_device_and_adds_none);
+per_release!(
+    a_released_client_keeps_its_device_and_adds_none, since V0_1_0,
+    #[ignore = "needs released programs and zbarimg and oathtool: tests/all"]
+);
 
 fn a_released_client_keeps_its_device_and_adds_none(release: Release) {
     let (cluster, laptop) = start(Stores::Embedded, 1);
