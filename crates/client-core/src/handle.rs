@@ -190,6 +190,12 @@ impl Client {
         self.shared.marks_by_hand.store(true, Ordering::Relaxed);
     }
 
+    /// The latest [`ClientEvent::Cluster`](crate::ClientEvent::Cluster), for a program that reads
+    /// no events.
+    pub fn cluster_state(&self) -> rustchat_wire::message::ClusterState {
+        *self.shared.cluster.lock()
+    }
+
     /// Whether the latest [`Connection::Ready`](crate::Connection::Ready) is of a server without a
     /// leader, which [`StartOptions::read_in_outage`](crate::StartOptions::read_in_outage) allows.
     /// Its answers may be outdated. Messages, markers and changes wait until the client has

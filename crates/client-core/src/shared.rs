@@ -18,6 +18,7 @@ use rustchat_chat::limits;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_net::security::Security;
 use rustchat_os::clock::now_ms;
+use rustchat_wire::message::ClusterState;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
@@ -51,6 +52,8 @@ pub(super) struct ClientShared {
     pub has_threads: AtomicBool,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
+    /// What the last server has said about its cluster.
+    pub cluster: Mutex<ClusterState>,
     /// Why the client ended.
     pub failure: Mutex<Option<ClientError>>,
     /// Wakes the driver.

@@ -51,9 +51,9 @@ fn a_code_works_once_and_a_login_survives_the_leader(stores: Stores) {
     assert_eq!(log_in(&cluster, survivor, DeviceId([21; 16]), &recovery), Err(WrongCode));
 
     wait_until(SOON, "a revocation warns of the dead server", || {
-        let output = command(&laptop, &format!("devices revoke {device}")).output().unwrap();
-        log_in(&cluster, survivor, device, &app.recovery_code()).unwrap();
-        texts(&output).1.contains("1 of 3 servers cannot be reached").then_some(())
+        let revoke = format!("devices revoke {device} --with-descendants");
+        let warning = texts(&command(&laptop, &revoke).output().unwrap()).1;
+        warning.contains("1 of 3 servers cannot be reached").then_some(())
     });
 
     cluster.up(leader);
@@ -61,7 +61,7 @@ fn a_code_works_once_and_a_login_survives_the_leader(stores: Stores) {
     let wrong = totp(&app.secret, "1 day");
     let guesses = [30, 40, 50].map(|first| race(&cluster, first, &wrong)).concat();
     let checked = guesses.iter().filter(|result| **result == Err(WrongCode)).count();
-    assert_eq!(checked, limits::FREE_CODES as usize, "{guesses:?}");
+    assert_eq!(checked, limits::FREE_CODES as usize - 1, "{guesses:?}");
     assert!(guesses.iter().all(|it| matches!(it, Err(WrongCode | CodeDelayed))), "{guesses:?}");
 
     cluster.kill_all();

@@ -52,6 +52,7 @@ impl<E> Driver<E> {
     }
 
     fn on_cluster(&mut self, state: ClusterState) {
+        *self.shared.cluster.lock() = state;
         self.events.push(ClientEvent::Cluster(state));
         self.selector.led_by(state.leader);
         self.check_for_nearer_soon();

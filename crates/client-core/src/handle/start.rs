@@ -94,6 +94,7 @@ impl Client {
             file_written: Notify::new(),
             reconnect: AtomicBool::new(false),
             is_read_only: AtomicBool::new(false),
+            cluster: Mutex::default(),
             marks_by_hand: AtomicBool::new(false),
             stop: CancellationToken::new(),
             ended: CancellationToken::new(),

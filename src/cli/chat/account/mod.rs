@@ -27,6 +27,7 @@ use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, LoginFactor, StartOptions,
 };
 use rustchat_wire::invitation::INVALID_LINK;
+use rustchat_wire::message::ClusterState;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -39,6 +40,18 @@ async fn subscribed(client: &Client) -> Vec<DeviceId> {
     subscriptions.iter().map(|subscription| subscription.device).collect()
 }
 
+/// Tells a user who has revoked devices if some servers may not know of it.
+fn warn_of_unreached_servers(client: &Client) {
+    let ClusterState { live, voters, .. } = client.cluster_state();
+    if live < voters {
+        warn(&format!(
+            "{} of {voters} servers cannot be reached. A server that is cut off lets revoked \
+             devices read for up to 24 hours: if one was stolen, tell an administrator",
+            voters - live
+        ));
+    }
+}
+
 /// Revokes a device, which may be the client's own, and warns if that ends a push subscription.
 async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientError> {
     let ends_push = subscribed(&client).await.contains(&device);
@@ -46,6 +59,7 @@ async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientErr
         client.log_out().await?;
     } else {
         client.revoke(device).await?;
+        warn_of_unreached_servers(&client);
     }
     if ends_push {
         warn(&PagingWarning::SubscriptionEnded.to_string());
