@@ -237,7 +237,7 @@ test("a policy logs nobody out, and new devices enrol as they log in", async (t)
   const app = await Authenticator.scan(carol, cluster.file("code.png"));
   if (IS_CHROMIUM) assert.equal(await carol.page.$eval(".enrolment a", (a) => a.href), app.uri);
   await giveCode(carol, app.wrong(), "new-code");
-  await becomes(() => carol.text(".problem"), WRONG);
+  await becomes(() => carol.text(".problem"), MISMATCH);
   await giveCode(carol, await app.next(), "new-code");
   await carol.page.waitForSelector(".recovery-codes");
   await inspect(carol, "recovery-codes");
