@@ -2,7 +2,7 @@
 
 use super::args::{DevicesArgs, DevicesCommand};
 use super::log_in_with;
-use super::revocation::{self, Descendants, Revocation, short};
+use super::revocation::{self, Descendants, Revocation};
 use crate::cli::chat::connect::client_config;
 use crate::cli::chat::second_factor::SecondFactor;
 use rustchat_admin_api::Answer;
@@ -42,7 +42,7 @@ async fn execute(client: &Client, factor: &mut SecondFactor, args: &DevicesArgs)
             let device = choose(&all, id)?;
             let attribute = Attribute::DeviceName { device: device.id, name: name.clone() };
             client.set_attribute(attribute).await?;
-            print_done(args.json, &format!("{} is renamed", short(device.id)))
+            print_done(args.json, &format!("{} is renamed", device.id.short()))
         }
         (Some(DevicesCommand::Revoke { id, with_descendants }), None) => {
             revoke(client, choose(&all, id)?, *with_descendants, args.json).await
@@ -79,7 +79,7 @@ async fn revoke(
         );
     }
     let already = if device.revoked { " already" } else { "" };
-    let text = format!("{} is revoked{already}", short(device.id));
+    let text = format!("{} is revoked{already}", device.id.short());
     print(as_json, &Document { answer: Answer::done(&text), revocation }, &text)
 }
 
@@ -140,9 +140,9 @@ pub(super) fn table<'a>(
     let columns = [id, time("ADDED"), time("LAST LOGIN"), fourth, fifth, origin];
     let rows = devices.into_iter().map(|(device, cells)| {
         let [fourth, fifth] = cells.map(|cell| printable(cell).into_owned());
-        let origin =
-            if has_origins { device.added_by.map(short) } else { None }.unwrap_or_default();
-        [short(device.id), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth, origin]
+        let origin = if has_origins { device.added_by.map(DeviceId::short) } else { None }
+            .unwrap_or_default();
+        [device.id.short(), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth, origin]
     });
     lay_out(columns, rows).join("\n")
 }

@@ -12,9 +12,6 @@ use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::DeviceSummary;
 use serde::Serialize;
 
-/// Number of digits of a device ID that are shown.
-const SHORT_ID_DIGITS: usize = 12;
-
 /// What to do about the descendants of a revoked device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Descendants {
@@ -48,10 +45,6 @@ struct Entry {
     id: String,
     name: String,
     token: bool,
-}
-
-pub(super) fn short(device: DeviceId) -> String {
-    device.to_string().chars().take(SHORT_ID_DIGITS).collect()
 }
 
 /// Revokes a device, which may be revoked already. Reports the rest on standard error.
@@ -92,7 +85,7 @@ async fn revoke_at_old_servers(
         let text = format!(
             "{} is revoked, but not what it added: servers before version 0.5.0 do not record \
              that. Run `rustchat passwd` to revoke all your other devices and tokens",
-            short(device)
+            device.short()
         );
         return Err(Failure::text(Kind::Unavailable, text));
     }
@@ -106,7 +99,7 @@ async fn offer(
     descendants: &[DeviceSummary],
     choice: Descendants,
 ) -> Result<bool, Failure> {
-    warn(&format!("{} has added these, directly or through others:", short(device)));
+    warn(&format!("{} has added these, directly or through others:", device.short()));
     descendants.iter().for_each(|it| warn(&format!("  {}", describe(it))));
     let is_wanted = match choice {
         Descendants::Revoke => true,
@@ -116,7 +109,7 @@ async fn offer(
     if !is_wanted {
         warn(&format!(
             "they still have access. To revoke them: rustchat devices revoke {} --with-descendants",
-            short(device)
+            device.short()
         ));
         return Ok(false);
     }
@@ -132,7 +125,7 @@ async fn offer(
 fn describe(device: &DeviceSummary) -> String {
     let kind = if device.is_token { "token" } else { "device" };
     let added = rfc3339(device.added_at_ms);
-    format!("{} {kind} {:?}, added {added}", short(device.id), device.name)
+    format!("{} {kind} {:?}, added {added}", device.id.short(), device.name)
 }
 
 fn entry(device: &DeviceSummary) -> Entry {
