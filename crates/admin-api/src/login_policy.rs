@@ -13,7 +13,7 @@ pub struct LoginPolicyRequest {
     pub min_password_chars: Option<u32>,
 }
 
-/// Who must have a second factor.
+/// The users of whom the policy requires a second factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FactorPolicyName {

@@ -50,9 +50,9 @@ pub struct SweepRequest {
 /// The answer to a [`SweepRequest`].
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub struct Sweep {
-    /// What was revoked or, in a dry run, would be.
+    /// The revoked credentials. In a dry run, those that would be revoked.
     pub revoked: Vec<Credential>,
-    /// What may be as recent, and is left as it is.
+    /// Recent access that the command leaves for the administrator to review.
     pub spared: Vec<Spared>,
     /// The users who lose a push subscription.
     pub lose_push: Vec<String>,

@@ -15,7 +15,7 @@ use rustchat_os::threads::spawn_blocking;
 use rustchat_server::administration::{AdminState, OperatorAccount, catch_up};
 use rustchat_server::audit::Entry;
 
-/// Who may use a route.
+/// The permission that a route requires.
 pub(crate) enum Permission {
     Anybody,
     /// Root and the server's user on this machine, and operators.
@@ -24,7 +24,7 @@ pub(crate) enum Permission {
     Servers,
 }
 
-/// What the audit trail records of a route for administrators.
+/// The audit policy of a route for administrators.
 #[derive(Clone)]
 pub(crate) enum Audit {
     /// Rejected callers, and each command with its result.

@@ -1,4 +1,4 @@
-//! What monitoring reads without permission: the metrics, the cluster's status and the events.
+//! The routes for monitoring, which need no permission: metrics, cluster status and events.
 
 use crate::{metrics, peers};
 use axum::extract::{Query, State};

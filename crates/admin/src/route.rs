@@ -84,7 +84,7 @@ impl Endpoint {
 
 /// The parameters of a command's handler, as axum lists them: after a marker type `M`.
 pub(crate) trait CommandArguments: 'static {
-    /// What the handler reads from the request.
+    /// The input that the handler reads from the request.
     type Request: 'static;
 
     /// Reads the request as the handler will. `None` if it is malformed.

@@ -171,7 +171,7 @@ impl User {
         }
     }
 
-    /// Counts a change of the password. Whoever guessed codes with the old one can no longer do so.
+    /// Counts a change of the password. Also clears the wrong codes, which needed the old one.
     pub(crate) fn count_new_password(&mut self, at_ms: Option<u64>) {
         self.account.password_changed_at_ms = at_ms;
         self.passwords += 1;

@@ -6,7 +6,7 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::secret::Secret;
 use rustchat_wire::message::{Challenge, FactorInput, FactorOffer};
 
-/// What a login with the password gives as its second factor. The default is nothing.
+/// The second factor of a login with the password. The default gives none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoginFactor {
     input: FactorInput,
@@ -33,7 +33,7 @@ impl LoginFactor {
         Self { input, parent_key: None }
     }
 
-    /// What a login sends to the server of `cluster` that has sent this challenge.
+    /// The input for a login at the server of `cluster` that has sent this challenge.
     pub(crate) fn input(&self, cluster: ClusterId, challenge: &Challenge) -> FactorInput {
         let key = self.parent_key.as_ref().and_then(|key| DeviceKey::read(&key.0));
         let sign = |(key, id): (DeviceKey, _)| key.sign_operator_login(cluster, id, challenge);

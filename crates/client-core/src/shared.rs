@@ -52,7 +52,7 @@ pub(super) struct ClientShared {
     pub has_threads: AtomicBool,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
-    /// What the last server has said about its cluster.
+    /// The cluster's state, as a server last reported it.
     pub cluster: Mutex<ClusterState>,
     /// Why the client ended.
     pub failure: Mutex<Option<ClientError>>,

@@ -14,12 +14,12 @@ use std::io::{self, IsTerminal, Write};
 /// Characters of the key between two spaces.
 const KEY_GROUP: usize = 4;
 
-/// Who reads the secrets.
+/// The audience for the secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reader {
     /// A person at the terminal, while standard input and output may carry messages.
     Terminal,
-    /// Whoever runs `factor setup`, on standard input and output.
+    /// The user who runs `factor setup`, on standard input and output.
     Text,
     Json,
 }

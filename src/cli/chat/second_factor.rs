@@ -17,7 +17,7 @@ pub(super) struct SecondFactor {
     user: String,
     /// The values of `--code` that are not used yet.
     given: VecDeque<String>,
-    /// Who enrols if a login requires that; `None` if nobody can.
+    /// The audience for an enrolment that a login requires; `None` if nobody can enrol.
     enrols: Option<Reader>,
     used_codes: usize,
     has_enrolled: bool,

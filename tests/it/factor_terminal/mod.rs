@@ -15,7 +15,7 @@ const SOON: Duration = Duration::from_secs(30);
 const REFUSED: i32 = 5;
 const AUTH: i32 = 77;
 
-/// What a user keeps from an enrolment.
+/// The secret and the recovery codes of an enrolment.
 pub struct Authenticator {
     pub secret: String,
     recovery_codes: Vec<String>,

@@ -1,4 +1,4 @@
-//! What IRC clients and the audit trail are told.
+//! Notices for IRC clients, and records in the audit trail.
 
 use super::*;
 use crate::harness::wait_until;

@@ -58,7 +58,7 @@ fn the_policy_names_who_lacks_a_factor_and_root_can_restore_access() {
     let password = alice.home().join("password");
     let file = format!("--new-password-file {}", password.display());
     admin(&cluster, 0, &format!("user reset-password alice {file}"));
-    assert_has(&admin(&cluster, 0, "user reset-factor alice"), "whoever first logs in");
+    assert_has(&admin(&cluster, 0, "user reset-factor alice"), "alice can enrol first");
     assert_eq!(factor(), Value::Null);
     operator(AUTH, "user list");
     admin(&cluster, 0, "login-policy --second-factor off");

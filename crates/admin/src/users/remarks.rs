@@ -40,7 +40,7 @@ pub(super) fn enrolment_remark(chat: &Chat, id: UserId, action: &UserAction) -> 
             ))
         }
         (UserAction::ResetFactor, true) => Some(format!(
-            "whoever first logs in with the password of {name} can enrol: ask them to do so now"
+            "anyone with the password of {name} can enrol first: ask {name} to enrol right away"
         )),
         _ => None,
     }

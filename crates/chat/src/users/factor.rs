@@ -144,7 +144,7 @@ impl Enrolment {
     }
 }
 
-/// What a login presents in addition to its password or link.
+/// The proof that a login presents in addition to its password or link.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum LoginProof {
     #[default]

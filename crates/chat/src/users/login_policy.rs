@@ -2,7 +2,7 @@
 
 use crate::users::password::prepared;
 
-/// Who must have a second factor. Bots never must.
+/// The users who must have a second factor. Bots are always exempt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FactorPolicy {
     #[default]

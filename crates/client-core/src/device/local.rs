@@ -62,7 +62,7 @@ impl LocalDevice {
     }
 
     /// Whether this machine made the login that gave the device its credentials at this time. The
-    /// ID alone does not prove that: whoever has the password can log in with any of the user's IDs.
+    /// ID alone does not prove that: anyone with the password can log in with any of the user's IDs.
     pub(crate) fn has_logged_in_at(&self, at_ms: u64) -> bool {
         // A new device saves its identity just before the login, and its token just after it.
         let file = ["token", "device.json"].iter().find_map(|it| self.dir.join(it).metadata().ok());

@@ -1,4 +1,4 @@
-//! What a session reports for the audit trail. Its driver adds the client's address.
+//! A session's notes for the audit trail. Its driver adds the client's address.
 
 use super::login_attempt::LoginAttempt;
 use rustchat_chat::ids::{ChangeId, DeviceId};

@@ -9,7 +9,7 @@ use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
 
-/// What `user` asks for, before the command is applied; `None` if the trail does not record it.
+/// Describes `user`'s command before it is applied; `None` if the trail does not record it.
 pub(super) fn describe(state: &State, user: UserId, command: &Command) -> Option<String> {
     Some(match command {
         Command::RemoveDevice(remove) => of_revocation(state, remove),

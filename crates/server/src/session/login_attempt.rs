@@ -20,7 +20,7 @@ pub(super) enum LoginResult {
     Deferred,
 }
 
-/// What a login presented of the second factor.
+/// The way in which a login used the second factor.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum FactorUse {
     None,

@@ -15,7 +15,7 @@ pub(super) struct Feeds {
     pub urgent: BTreeMap<ConversationId, UrgentFeed>,
     pub directory: Option<DirectoryFeed>,
     pub has_suggested_name: bool,
-    /// What the client was last told.
+    /// The security state that the client was last told of.
     pub security: Security,
 }
 

@@ -36,7 +36,7 @@ const HASHED_AT_ONCE: usize = 25;
 const NAME_REMEDIES: &str = "--rename ADDRESS=NAME chooses a person's user name, --inactive ADDRESS \
     skips them, and --column user=TITLE takes all names from another column";
 
-/// What new users log in with.
+/// The credentials with which new users log in.
 #[derive(Clone, Copy)]
 enum Secrets {
     /// Links that are valid for this time.

@@ -12,7 +12,7 @@ use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::DeviceSummary;
 use serde::Serialize;
 
-/// What to do about the descendants of a revoked device.
+/// The user's choice for the descendants of a revoked device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Descendants {
     Revoke,

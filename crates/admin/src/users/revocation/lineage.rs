@@ -13,7 +13,7 @@ use rustchat_chat::state::State as Chat;
 use rustchat_server::administration::AdminServices;
 use std::collections::BTreeSet;
 
-/// What `user revoke NAME` was asked to do.
+/// The arguments of `user revoke NAME`.
 pub(crate) struct Revoke<'a> {
     pub user: UserId,
     /// A label or the start of an ID; `None` for all of the user's devices.
@@ -26,7 +26,7 @@ pub(crate) struct Revoke<'a> {
 struct Family {
     /// The devices that the command names.
     named: Selection,
-    /// What they have made, and nobody has used.
+    /// The unused tokens and links that they have made.
     unused: Selection,
     descendants: Selection,
 }

@@ -94,7 +94,7 @@ impl Selection {
     }
 }
 
-/// Who has made the user's password link, if it is valid and that is recorded.
+/// The origin of the user's password link, if the link is valid and has one.
 fn link_origin(chat: &Chat, user: &User) -> Option<LinkOrigin> {
     chat.password_link(user, now_ms())?.origin
 }

@@ -66,7 +66,7 @@ impl Network {
         self.takeover_ms.is_some_and(|since| now_ms.saturating_sub(since) < TAKEOVER_MS)
     }
 
-    /// What to do if a chat that was connected has lost its login. Any other chat ends by itself.
+    /// The advice for a connected chat that has lost its login. Any other chat ends by itself.
     pub(crate) fn login_hint(&self, error: &ClientError) -> Option<&'static str> {
         self.node_id?;
         match error {

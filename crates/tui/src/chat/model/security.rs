@@ -1,4 +1,4 @@
-//! What the user must know about their account: new devices, wrong codes, and a missing factor.
+//! Warnings about the user's account: new devices, wrong codes, and a missing factor.
 
 use super::Model;
 use rustchat_wire::message::DeviceSummary;
