@@ -52,10 +52,14 @@ impl PushPosition {
 
 /// The seq after which a room is pushed to a user who has just joined it, or was just invited.
 fn before_arrival(ListedRoom { room, member }: ListedRoom<'_>) -> Seq {
+    // The first message after joining is the system message about it.
+    let before_joining = member.since.previous();
+    let before_unread = member.read.max(room.row.last_seq.saturating_sub(limits::ROOM_BACKLOG));
     match member.attention().invitation {
-        Some(_) => member.read.max(room.row.last_seq.saturating_sub(limits::ROOM_BACKLOG)),
-        // The first message after joining is the note about it.
-        None => member.since.previous(),
+        None => before_joining,
+        Some(_) if member.open_invitation().is_some() => before_unread,
+        // The read marker may already have passed new messages, which this device still needs.
+        Some(_) => before_unread.min(before_joining),
     }
 }
 

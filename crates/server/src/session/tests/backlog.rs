@@ -7,7 +7,9 @@ use crate::hub::{Mailbox, SessionEvent};
 use crate::session::{Failure, Output, Query, QueryResult, Session, unanswered};
 use rand::Rng;
 use rand::seq::IndexedRandom;
-use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, Send, Target};
+use rustchat_chat::command::{
+    ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
+};
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{Body, Run};
@@ -304,4 +306,30 @@ fn a_skipped_report_that_nobody_acknowledged_still_reaches_the_sender() {
         assert_eq!(bob.reports.len(), 1);
         assert!(bob.reports[0].first_seq <= seq + bob.skipped[&conversation]);
     }
+}
+
+#[test]
+fn a_script_gets_everything_since_its_user_accepted_an_invitation() {
+    let mut chat = Chat::new(1);
+    let mut bob = Online::new(&chat, SCRIPT, chat.last_seqs());
+    bob.run(&chat);
+    let room = ConversationId(3);
+    let create = RoomAction::Create { name: "late".into(), topic: String::new(), private: true };
+    chat.change(room, create);
+    for (who, role) in [(ALICE, RoomRole::Owner), (BOB, RoomRole::Invited)] {
+        chat.change(room, RoomAction::SetRole { user: user(who), role });
+    }
+    bob.run(&chat);
+    let last_seq = |chat: &Chat| chat.server.state.read(|r| r.state.last_seq(room).unwrap());
+    bob.upto.insert(room, last_seq(&chat));
+    // The system message about joining moves Bob's read marker before his session sees the room.
+    let by = SessionRef { device: DeviceId([BOB; 16]), epoch: 2 };
+    chat.server.append(Command::ChangeRoom(ChangeRoom {
+        by: Requester::User { user: user(BOB), by },
+        change: ChangeId([u8::MAX; 16]),
+        room,
+        action: RoomAction::SetRole { user: user(BOB), role: RoomRole::Member },
+    }));
+    bob.run(&chat);
+    assert_eq!(bob.last_pushed.get(&room), Some(&last_seq(&chat)));
 }
