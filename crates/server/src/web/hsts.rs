@@ -59,8 +59,12 @@ impl Hsts {
             // A certificate may also be valid for a parent domain, whose other sites the policy
             // would then cover.
             Transport::Tls => host(request).is_some_and(|host| self.names.contains(&host)),
-            // Proxies often replace the header `Host`.
-            Transport::Proxy => true,
+            // Proxies often replace the header `Host`. A browser on the proxy's machine has the same
+            // address, but forwards nothing.
+            Transport::Proxy => {
+                request.contains_key("x-forwarded-for")
+                    || host(request).is_none_or(|host| host != "localhost")
+            }
         };
         if !applies {
             return None;
@@ -84,4 +88,19 @@ impl Hsts {
 fn host(request: &HeaderMap) -> Option<String> {
     let authority = Authority::try_from(request.get(HOST)?.as_bytes()).ok()?;
     Some(authority.host().to_ascii_lowercase())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_browser_on_the_proxys_machine_gets_no_policy_for_localhost() {
+        let hsts = Hsts::new(1, ["chat.example".to_owned()].into(), true).unwrap();
+        let mut request = HeaderMap::new();
+        request.insert(HOST, HeaderValue::from_static("localhost:8443"));
+        assert_eq!(hsts.header(Transport::Proxy, &request), None);
+        request.insert("x-forwarded-for", HeaderValue::from_static("192.0.2.7"));
+        assert!(hsts.header(Transport::Proxy, &request).is_some());
+    }
 }
