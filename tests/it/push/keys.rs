@@ -2,7 +2,7 @@
 //! signed with another key than its subscription's.
 
 use super::{Device, PushService, SOON, single};
-use crate::harness::{Cluster, ends, texts, wait_until};
+use crate::harness::{Cluster, Stores, ends, texts, wait_until};
 use serde_json::{Value, json};
 
 fn wait_for_key(cluster: &Cluster) {
@@ -19,8 +19,18 @@ fn old_key_users(cluster: &Cluster) -> Value {
 #[test]
 #[ignore = "slow: tests/all"]
 fn pushes_continue_through_a_rotation_and_a_failover_until_the_old_key_is_ended() {
+    rotate_and_fail_over(Stores::Embedded);
+}
+
+#[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn in_mongodb() {
+    rotate_and_fail_over(Stores::Mongo);
+}
+
+fn rotate_and_fail_over(stores: Stores) {
     let service = PushService::start();
-    let mut cluster = service.serves(Cluster::setup()).start(3);
+    let mut cluster = service.serves(stores.setup()).start(3);
     cluster.newest_format();
     cluster.make_leader(1);
     let [mut alice, mut bob, mut carol, mut dan] =

@@ -5,6 +5,7 @@ use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::limits;
 use crate::push::subscription::{PushKey, PushKind, Secret, Subscription};
+use crate::push::unreached::PagingWarning;
 use crate::rows::Device;
 use crate::state::State;
 use std::collections::BTreeSet;
@@ -64,6 +65,10 @@ impl State {
             self.subscriptions_before(before).map(|(row, _)| (row.user, row.id)).collect();
         for (user, device) in ended {
             self.set_subscription(changes, device, None);
+            if self.subscriptions_of(user).next().is_some() {
+                // The warning makes an open web UI subscribe again.
+                changes.warn(device, PagingWarning::PushLost);
+            }
             self.warn_if_push_is_lost(changes, user);
         }
         self.meta.push.old_keys.retain(|old| old.number >= before);

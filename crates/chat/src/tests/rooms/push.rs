@@ -6,6 +6,7 @@ use crate::command::{
     AccountCommand, AddToken, Attribute, ChangeUser, Command, Requester, RoomAction, SessionRef,
     SetAttribute, UserAction,
 };
+use crate::event::Event;
 use crate::ids::{ChangeId, ConversationId, Format, Seq};
 use crate::limits;
 use crate::push::{
@@ -282,6 +283,18 @@ fn an_endpoint_keeps_its_key_until_it_is_replaced_or_the_key_is_ended() {
     assert_eq!(keys(&world), [Some(1), Some(2), None]);
     assert_eq!(world.state.meta().push.old_keys.len(), 1);
     assert_eq!(world.state.login_warning(user(CAROL)), Some(PagingWarning::PushLost));
+}
+
+#[test]
+fn a_device_is_told_that_its_key_has_ended_even_if_its_user_has_another_subscription() {
+    let mut world = subscribed();
+    world.add_token(BOB, 100, None, HookCalls::default());
+    let Attribute::Subscribe(endpoint) = browser("bob") else { unreachable!() };
+    world.state.subscribe(&mut Default::default(), user(BOB), device(100), &endpoint).unwrap();
+    world.push(rotation(1));
+    let applied = world.state.apply(0, &[Command::Push(PushCommand::EndKeys { before: 1 })]);
+    let warning = Event::PagingWarning { device: device(100), warning: PagingWarning::PushLost };
+    assert!(applied.events.contains(&warning), "{:?}", applied.events);
 }
 
 #[test]
