@@ -23,6 +23,10 @@ impl Unapplied {
         while !behind.is_empty() {
             let mut is_catching_up = false;
             for status in admin.member_statuses().await {
+                // A server from before a restore or a recovery counts the entries of another log.
+                if Some((status.cluster, status.generation)) != admin.server.state.identity() {
+                    continue;
+                }
                 if status.applied.0 + 1 >= next.0 {
                     behind.retain(|id| *id != status.node_id);
                 }
