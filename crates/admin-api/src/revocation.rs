@@ -65,10 +65,10 @@ pub struct Sweep {
 /// Something that an administrator has to judge.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct Spared {
-    /// `hook`, `bot`, `user`, `password`, `operator`, `factor`, `password_link`, `invitation` or
-    /// `own_device`.
+    /// `hook`, `bot`, `user`, `password`, `operator`, `factor`, `password_link`, `invitation`,
+    /// `own_device` or `unrecorded`.
     pub kind: String,
     pub text: String,
-    /// The command that ends it.
+    /// The command that ends it, or for `unrecorded` shows it.
     pub revoke: String,
 }

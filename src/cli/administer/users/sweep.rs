@@ -112,6 +112,8 @@ fn report_interruption(so_far: &Document, failure: &Failure) {
              --added-since {}",
             so_far.added_since
         ));
+        // A repeated command cannot name these users, since their subscriptions have ended.
+        warn_of_lost_push(&so_far.sweep.lose_push);
     }
 }
 
@@ -124,19 +126,23 @@ fn summary(all: &Document) -> String {
     }
 }
 
+fn warn_of_lost_push(users: &[String]) {
+    if !users.is_empty() {
+        warn(&format!(
+            "warning: these users lose push notifications on a device, so pages may not reach them \
+             until they log in and turn push on again: {}",
+            users.join(", ")
+        ));
+    }
+}
+
 /// Says what the administrator still has to do.
 fn report_remains(all: &Document) {
     let Sweep { revoked, spared, lose_push, .. } = &all.sweep;
     if all.incomplete {
         warn("the list may lack what an interrupted request has revoked");
     }
-    if !lose_push.is_empty() {
-        warn(&format!(
-            "warning: these users lose push notifications on a device, so pages may not reach them \
-             until they log in and turn push on again: {}",
-            lose_push.join(", ")
-        ));
-    }
+    warn_of_lost_push(lose_push);
     if revoked.iter().any(|credential| credential.id.is_none()) {
         warn("`rustchat user links --expired` makes new login links for users without a password");
     }

@@ -12,6 +12,7 @@ use axum::Json;
 use axum::extract::State;
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::revocation::{Spared, Sweep, SweepRequest};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::rows::{Device, User};
 use rustchat_chat::state::State as Chat;
@@ -59,6 +60,7 @@ pub(crate) async fn handle(
     let is_last = next.is_none();
     if is_last {
         spared.extend(server.state.read(|r| open_invitations(&r.state)));
+        spared.extend(server.state.read(|r| unrecorded_changes(&r.state, page.since_ms)));
     }
     let revoked = revoked.into_credentials();
     let mut sweep = Sweep { revoked, spared, lose_push, unapplied_servers: Vec::new(), next };
@@ -215,6 +217,17 @@ fn open_invitations(chat: &Chat) -> Vec<Spared> {
     invitations::open(chat).map(describe).collect()
 }
 
+/// Before the upgrade, the state recorded only when a user or a device was first added.
+fn unrecorded_changes(chat: &Chat, since_ms: u64) -> Option<Spared> {
+    let upgraded_ms = chat.supports(Feature::SecondFactor).then(|| chat.meta().format_since_ms);
+    let is_older = |at_ms| upgraded_ms.is_none_or(|upgraded_ms| at_ms < upgraded_ms);
+    let has_old_users = chat.local_users().any(|user| is_older(user.registered_at_ms));
+    let text = "passwords, bot tokens, operators and repeated logins from before all servers had \
+                version 0.5.0 are of unknown age";
+    let review = "rustchat events --kind audit".to_owned();
+    (is_older(since_ms) && has_old_users).then(|| spared("unrecorded", text.to_owned(), review))
+}
+
 fn spared(kind: &str, text: String, revoke: String) -> Spared {
     Spared { kind: kind.to_owned(), text, revoke }
 }
@@ -224,6 +237,21 @@ mod tests {
     use super::*;
     use rustchat_chat::command::{AccountCommand, Command};
     use rustchat_chat::ids::Format;
+
+    #[test]
+    fn a_sweep_that_reaches_back_before_the_upgrade_says_what_it_cannot_know() {
+        let bot = Command::Account(AccountCommand::AddBot { name: "ci".to_owned(), after: 0 });
+        let mut chat = Chat::default();
+        chat.apply(1000, &[Command::SetFormat(Format(7)), bot.clone()]);
+        assert!(unrecorded_changes(&chat, 9000).is_some());
+        chat.apply(5000, &[Command::SetFormat(Format::CURRENT)]);
+        assert!(unrecorded_changes(&chat, 4999).is_some());
+        assert!(unrecorded_changes(&chat, 5000).is_none());
+
+        let mut new = Chat::default();
+        new.apply(1000, &[Command::SetFormat(Format::CURRENT), bot]);
+        assert!(unrecorded_changes(&new, 0).is_none());
+    }
 
     #[test]
     fn pages_have_each_user_once() {
