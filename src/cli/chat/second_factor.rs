@@ -40,6 +40,10 @@ impl SecondFactor {
         self.has_enrolled
     }
 
+    pub(super) const fn has_used_a_code(&self) -> bool {
+        self.used_codes > 0
+    }
+
     /// Repeats a login for as long as it fails for want of a code. The inner error is that of a
     /// login that failed for another reason.
     pub(super) async fn log_in<T>(

@@ -133,3 +133,17 @@ fn the_library_takes_a_code_and_says_why_a_login_failed() {
         assert_eq!(log_in(with(&code)).await, Err(FactorError::CodeUsed));
     });
 }
+
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn one_recovery_code_logs_a_new_machine_in_and_replaces_the_factor() {
+    let cluster = cluster();
+    let mut old = enrol(&registered(&cluster, "alice"));
+    let machine = |name| cluster.person("alice").elsewhere(name).known();
+    let with = |code: String| format!("factor setup --json --code {code}");
+    let mut new = set_up(command(&machine("desk"), &with(old.recovery_code())), true);
+    assert_ne!(new.secret, old.secret);
+    // A code from the app admits the device only.
+    let codes = format!("{},{}", new.next_code(), new.recovery_code());
+    set_up(command(&machine("laptop"), &with(codes)), false);
+}

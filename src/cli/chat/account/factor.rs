@@ -88,24 +88,32 @@ async fn enrol(
         );
     }
     let mut enrolment = Enrolment::begin(client.new_factor().await?, reader)?;
+    // A recovery code that the login has just used also allows the replacement.
+    let mut needs_old_code = replaces && !factor.has_used_a_code();
     loop {
-        let new_code = enrolment.read_code().await?;
-        // Asked last, since it would expire while the user scans the QR code.
-        let old_code = match replaces {
-            true => factor.next_code("Code of the old factor, or a recovery code: ").await,
-            false => Ok(String::new()),
+        let code = Secret(enrolment.read_code().await?);
+        let action = FactorChange::Enrol { seed: enrolment.offer().seed.clone(), code };
+        let why = loop {
+            // Asked last, since it would expire while the user scans the QR code.
+            let old_code = match needs_old_code {
+                true => factor.next_code("Code of the old factor, or a recovery code: ").await,
+                false => Ok(String::new()),
+            };
+            let code = Secret(old_code.inspect_err(|_| enrolment.on_rejected())?);
+            let password = Secret(password.to_owned());
+            let change = FactorRequest { password, code, action: action.clone() };
+            let Err(why) = client.change_factor(change).await else { return enrolment.finish() };
+            if needs_old_code || why.refusal() != Some(Refusal::CodeNeeded) {
+                break why;
+            }
+            needs_old_code = true;
         };
-        let code = Secret(old_code.inspect_err(|_| enrolment.on_rejected())?);
-        let action =
-            FactorChange::Enrol { seed: enrolment.offer().seed.clone(), code: Secret(new_code) };
-        let change = FactorRequest { password: Secret(password.to_owned()), code, action };
-        let Err(why) = client.change_factor(change).await else { return enrolment.finish() };
         if why.refusal().is_some() {
             enrolment.on_rejected();
         }
         match why.refusal() {
-            Some(Refusal::WrongCode) if !replaces => warn(&why.to_string()),
-            _ if replaces && why.wants_code() => factor.on_rejected(&why)?,
+            Some(Refusal::WrongCode) if !needs_old_code => warn(&why.to_string()),
+            _ if needs_old_code && why.wants_code() => factor.on_rejected(&why)?,
             _ => return Err(failure(why)),
         }
     }
