@@ -35,7 +35,7 @@ fn json(shell: &Shell, line: &str) -> Value {
 }
 
 #[test]
-#[ignore = "slow: tests/all"]
+#[ignore = "needs oathtool: tests/all"]
 fn every_command_has_an_example_that_works() {
     let service = PushService::start();
     let mut west = service.serves(Cluster::setup()).named("west").of(3);
