@@ -4,13 +4,11 @@ use crate::cli::administer::print::{flags, minute, or_dash};
 use jiff::Timestamp;
 use rustchat_admin_api::revocation::Credential;
 use rustchat_admin_api::users::{ConversationEntry, DeviceEntry, UserEntry};
+use rustchat_chat::ids::DeviceId;
 use rustchat_chat::rows::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
 use std::io::{self, IsTerminal};
 use std::time::Duration;
-
-/// Digits of a device's ID in a table, as in `rustchat devices`.
-const DEVICE_DIGITS: usize = 12;
 
 const DAY_S: u64 = 86_400;
 /// After this time, a user may have forgotten the password or lost the device.
@@ -90,7 +88,7 @@ fn factor_details(user: &UserEntry) -> Option<String> {
 }
 
 fn short_id(id: Option<&str>) -> String {
-    id.unwrap_or("-").chars().take(DEVICE_DIGITS).collect()
+    id.and_then(DeviceId::parse).map_or_else(|| "-".to_owned(), DeviceId::short)
 }
 
 pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
