@@ -435,3 +435,25 @@ test("a registration whose answer is lost still shows its recovery codes", async
   await giveCode(phone, codes[0]);
   await isLoggedIn(phone, "carol");
 });
+
+test("a known browser needs no code after a restore, and is told of a reset", async (t) => {
+  const cluster = await start(t);
+  const alice = await Tab.join(t, cluster, "alice");
+  await enrol(alice, cluster);
+  await cluster.run(["backup", "create", "--out", "backup"]);
+  await alice.say("lost in the restore");
+  await becomes(() => alice.messages(), ["lost in the restore"]);
+  await cluster.kill(1);
+  const data = cluster.file("data-1");
+  fs.rmSync(data, { recursive: true });
+  await cluster.run(["backup", "restore", "backup", "--node", 1, "--data", data, "--successor"]);
+  cluster.up(1);
+  await cluster.ready();
+  await alice.logIn("alice");
+  await isLoggedIn(alice);
+
+  await cluster.run(["user", "reset-factor", "alice"]);
+  await becomes(() => alice.text(".factor-reset"), /^An administrator removed your second factor/);
+  await alice.press("dismiss-reset");
+  await becomes(() => alice.count(".factor-reset"), 0);
+});

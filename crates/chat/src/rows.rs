@@ -237,6 +237,9 @@ pub struct Account {
     pub password_changed_at_ms: Option<u64>,
     /// When the user became an operator, likewise.
     pub promoted_at_ms: Option<u64>,
+    /// When an administrator last removed the user's second factor. A new factor keeps it, because
+    /// an intruder may have enrolled.
+    pub factor_reset_at_ms: Option<u64>,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.

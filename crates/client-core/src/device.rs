@@ -154,11 +154,16 @@ impl Device {
     /// # Errors
     /// The files cannot be written.
     pub fn renew(&mut self) -> io::Result<()> {
+        self.renew_key()?;
+        self.renew_id()
+    }
+
+    /// Like [`Self::renew`], but keeps the key, by which a restored cluster recognizes the device.
+    pub(crate) fn renew_id(&mut self) -> io::Result<()> {
         self.id = random();
         if let Some(recent) = &self.recent {
             recent.forget();
         }
-        self.renew_key()?;
         self.certificate = None;
         self.cluster = None;
         self.generation = None;

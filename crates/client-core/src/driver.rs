@@ -636,7 +636,9 @@ impl<E> Driver<E> {
     /// Gives the device a new identity and renumbers the messages without an outcome.
     fn replace_device(&mut self) -> Result<(), ClientError> {
         let mut device = self.shared.device();
-        device.renew().map_err(state_failed)?;
+        // Older clusters would leave the old ID valid, so the key would survive a revocation.
+        let keeps_key = self.session.recognizes_keys();
+        if keeps_key { device.renew_id() } else { device.renew() }.map_err(state_failed)?;
         self.session.replace_device_keeping_messages(device.id, device.key.clone());
         drop(device);
         self.shared.renumber_messages().map_err(outbox_failed)?;

@@ -604,6 +604,11 @@ impl Session {
         if may_read { self.identity.cluster } else { None }
     }
 
+    /// Whether the cluster lets a new device ID replace an old one with the same key.
+    pub(super) const fn recognizes_keys(&self) -> bool {
+        self.features.contains(ServerFeatures::SECOND_FACTOR)
+    }
+
     /// True while messages have no outcome.
     pub(super) fn has_unsent(&self) -> bool {
         self.holds || self.sends.is_waiting()

@@ -4,6 +4,7 @@ mod failover;
 mod notices;
 mod policy;
 mod released;
+mod restore;
 mod revocation;
 mod secrets;
 mod ways_in;

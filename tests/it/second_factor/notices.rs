@@ -107,10 +107,39 @@ fn the_audit_trail_has_each_change_of_access_with_the_acting_device() {
     drop(raw);
     has_record(other, "\"unseen\"");
 
+    let guesser = cluster.person("alice").known().with_password("a guess");
+    let passwd = command(&guesser, "passwd --new-password-file password").output().unwrap();
+    assert_eq!(passwd.status.code(), Some(AUTH));
+    has_record(own, "tried to change the password");
+    let laptop = guesser.with_password(PASSWORD);
+
+    // The user has no factor, so nobody checks this code.
+    let unchecked = DeviceId([3; 16]);
+    log_in(&cluster, 1, unchecked, "123456").unwrap();
+    has_record(unchecked, "logged in with the password [");
+
     let mut app = enrol(&laptop);
     has_record(own, "set up a second factor: done");
     let removal =
         command(&laptop, &format!("factor remove --code {}", app.recovery_code())).output();
     assert!(removal.unwrap().status.success());
     has_record(own, "remove the second factor: done");
+}
+
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn an_irc_client_is_told_once_that_an_administrator_has_reset_the_factor() {
+    let (cluster, laptop) = start(Stores::Embedded, 1);
+    let token = add_token(&laptop, &["phone"]);
+    enrol(&laptop);
+    cluster.done(&["user", "reset-factor", "alice"]);
+    // An intruder who enrols must not hide the reset.
+    enrol(&cluster.person("alice").elsewhere("intruder").known());
+    let log_in_irc = || Irc::log_in(irc::address(&cluster, 1), "alice", &token, "");
+    let mut irc = log_in_irc();
+    irc.expect("an administrator removed your second factor");
+    irc.ask("AWAY :gone", " 306 ");
+    let mut irc = log_in_irc();
+    irc.send("PING :end");
+    assert!(!irc.until(":end").concat().contains("second factor"));
 }

@@ -72,6 +72,7 @@ fn revoking_an_operators_laptop_follows_its_links_into_other_accounts() {
     // The laptop is revoked already.
     let again = admin(&cluster, 0, &format!("user revoke alice {laptop}"));
     assert_has(&again, &format!("rustchat user revoke alice {laptop} --with-descendants"));
+    assert_has(&again, "revoking the webhooks stops their alerts");
     let mut terminal = in_terminal(&format!("user revoke alice {laptop}"));
     terminal.wait_for(SOON, "Revoke these too?");
     terminal.keys("y\r");
@@ -79,6 +80,20 @@ fn revoking_an_operators_laptop_follows_its_links_into_other_accounts() {
     irc.expect("ERROR");
     assert_eq!(["mallory", "leak"].map(|user| valid_devices(&cluster, user)), [0, 0]);
     admin(&cluster, 64, &format!("user revoke alice {laptop}"));
+}
+
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn an_operator_who_revokes_their_own_laptop_is_told_of_its_links_for_others() {
+    let (cluster, laptop) = start(Stores::Embedded, 1);
+    let lost = device_of(&laptop);
+    admin(&cluster, 0, "user operator alice on");
+    ends(&as_operator(&cluster, &laptop, "user add dave --link").output().unwrap(), 0);
+    let desk = cluster.person("alice").elsewhere("desk").known();
+    let printed = ends(&command(&desk, &format!("devices revoke {lost}")).output().unwrap(), 0);
+    assert_has(&printed, "links or devices of other users, which still work");
+    let revoked = admin_json(&cluster, &format!("user revoke alice {lost}"));
+    assert_eq!(names(&revoked["cancelled"]), ["dave password_link"]);
 }
 
 #[test]

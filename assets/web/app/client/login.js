@@ -12,8 +12,9 @@ import * as storage from "./storage.js";
 /** @import { Request } from "../protocol/codec.js" */
 /** @import { Device } from "./storage.js" */
 /**
- * A code of the second factor. With the seed of an offer, the login also enrols that factor.
- * @typedef {{code: string, seed?: Bytes}} Factor
+ * A code of the second factor. With the seed of an offer, the login also enrols that factor. A known
+ * device's signature takes the place of the code.
+ * @typedef {{code?: string, seed?: Bytes, signature?: Bytes}} Factor
  */
 /**
  * @typedef {{kind: "password", name: string, password: string, factor?: Factor}
@@ -59,6 +60,16 @@ export async function deviceFor(credentials) {
 }
 
 /**
+ * Proves that this connection holds the device's key, if it has one.
+ * @param {Device} device
+ * @param {Welcome} welcome
+ */
+async function sign({ id, keys }, { cluster, challenge }) {
+  const signed = concat([toUtf8("rustchat device login 1"), cluster, id, challenge]);
+  return keys && new Uint8Array(await crypto.subtle.sign("Ed25519", keys.privateKey, signed));
+}
+
+/**
  * @param {Device} device
  * @param {Credentials | undefined} credentials Without them, the token is used.
  * @param {Welcome} welcome
@@ -66,21 +77,15 @@ export async function deviceFor(credentials) {
  */
 export async function logIn(device, credentials, welcome, ask) {
   if (!credentials) {
-    const signed = [
-      toUtf8("rustchat device login 1"),
-      welcome.cluster,
-      device.id,
-      welcome.challenge,
-    ];
-    const key = device.keys?.privateKey;
-    const signature =
-      key && new Uint8Array(await crypto.subtle.sign("Ed25519", key, concat(signed)));
+    const signature = await sign(device, welcome);
     await ask({ token: { name: device.account?.name, token: device.token, signature } });
     return device;
   }
   const key = device.keys?.publicKey;
   const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
   const { mayReplace, keepsCopy = false, listener, ...proof } = credentials;
+  if (proof.kind === "password")
+    proof.factor = { ...proof.factor, signature: await sign(device, welcome) };
   const { user, name, token } = await prove(proof, deviceKey, ask).catch((error) => {
     if (hasCode(error, Code.CODE_NEEDED)) listener?.onNeeded();
     throw error;

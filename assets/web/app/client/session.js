@@ -170,7 +170,10 @@ export class Session {
       if (hex(stored.device.id) !== hex(this.device.id)) throw disconnected();
       const own = Object.assign(stored, { device: stored.device });
       if (resume(own, { lastNumber, unplaced, cluster })) return own.device;
-      own.device = { ...spare, account: own.device.account, cluster: own.device.cluster };
+      // With the same key, the new device takes the place of the old one and needs no code. Older
+      // clusters would leave the old one valid, so the key would survive a revocation.
+      const { keys } = this.welcome.features & Feature.SECOND_FACTOR ? own.device : spare;
+      own.device = { ...spare, keys, account: own.device.account, cluster: own.device.cluster };
       return undefined;
     });
     this.#emit({ type: "outbox" });

@@ -1,10 +1,10 @@
 //! Warns an administrator of the access that a change to an account leaves, or does not give.
 
-use super::revocation::lineage::has_added_to_others;
 use rustchat_chat::command::UserAction;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::state::State as Chat;
+use rustchat_os::clock::now_ms;
 
 /// Tells an administrator who has reset a password what that has not changed.
 pub(super) fn reset_remarks(chat: &Chat, user: UserId) -> impl Iterator<Item = String> + use<> {
@@ -15,7 +15,7 @@ pub(super) fn reset_remarks(chat: &Chat, user: UserId) -> impl Iterator<Item = S
              run `rustchat user reset-factor {name}`"
         )
     });
-    let access = has_added_to_others(chat, user).then(|| {
+    let access = chat.has_added_to_others(user, |_| true, now_ms()).then(|| {
         format!(
             "the devices of {name} have added webhooks, links or devices of other users, which \
              still work. If the account was compromised, run `rustchat user revoke {name} --all`"

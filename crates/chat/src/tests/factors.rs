@@ -1,5 +1,6 @@
 //! The second factor, the login policy, and the access that a device has created.
 
+mod device_keys;
 mod lineage;
 
 use super::{founded, loaded};

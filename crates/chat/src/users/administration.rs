@@ -254,6 +254,7 @@ impl State {
             UserAction::Revoke(devices) => self.revoke_with_unused(changes, id, devices),
             UserAction::ResetFactor => {
                 user.account.factor = None;
+                user.account.factor_reset_at_ms = self.access_time();
                 changes.events.push(Event::SecurityChanged { user: id });
             }
             UserAction::CancelPasswordLink => user.account.password_link = PasswordLink::default(),

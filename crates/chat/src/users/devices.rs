@@ -146,8 +146,17 @@ impl State {
         // This changes only the copy of the row. It comes first, so that an overtaken login does not
         // use up its code.
         log_in(&mut row, at_ms, session, after)?;
+        let mut replaced = None;
         if self.supports(Feature::SecondFactor) && !is_duplicate {
-            row.access = self.grant_access(changes, &row, request)?;
+            let holder = self.key_holder(user, id, key).cloned();
+            row.access = match (&holder, request.proof) {
+                (Some(own), LoginProof::DeviceKey) if own.id == id => {
+                    DeviceAccess { granted_at_ms: self.access_time(), ..own.access.clone() }
+                }
+                (Some(old), LoginProof::DeviceKey) => self.inherited_access(old),
+                _ => self.grant_access(changes, &row, request)?,
+            };
+            replaced = holder.filter(|old| old.id != id);
         }
         row.token_hash = token_hash;
         row.revoked = false;
@@ -157,6 +166,10 @@ impl State {
             row.token = None;
         }
         self.insert_device(changes, row);
+        if let Some(old) = replaced {
+            self.retire_device(changes, &old, id);
+            changes.events.push(Event::SecurityChanged { user });
+        }
         Ok(())
     }
 

@@ -151,6 +151,8 @@ pub enum LoginProof {
     None,
     /// The login uses a device link. Making the link took a code.
     DeviceLink,
+    /// The login is signed with the key that it brings, which a valid device has.
+    DeviceKey,
     Code(GivenCode),
     Enrolment(Box<Enrolment>),
     /// A spare device on the machine of `parent`, which has signed this login.
@@ -164,7 +166,7 @@ pub enum LoginProof {
 impl LoginProof {
     pub(crate) fn code(&self) -> Option<&GivenCode> {
         match self {
-            Self::None | Self::DeviceLink | Self::Spare { .. } => None,
+            Self::None | Self::DeviceLink | Self::DeviceKey | Self::Spare { .. } => None,
             Self::Code(code) => Some(code),
             Self::Enrolment(enrolment) => Some(&enrolment.code),
         }

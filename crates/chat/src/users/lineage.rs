@@ -16,6 +16,22 @@ impl State {
         found.iter().map(|row| row.id).chain(roots.iter().copied()).collect()
     }
 
+    /// Whether those of the user's devices that `is_root` selects have added webhooks, links or
+    /// devices of other users that are still valid. Visits all devices, like [`Self::lineage`].
+    pub fn has_added_to_others(
+        &self,
+        user: UserId,
+        is_root: impl Fn(&Device) -> bool,
+        now_ms: u64,
+    ) -> bool {
+        let roots = self.devices_of(user).map(|device| &device.row).filter(|row| is_root(row));
+        let lineage = self.lineage(&roots.map(|row| row.id).collect());
+        let mut rows = lineage.iter().filter_map(|id| self.device(*id)).map(|device| &device.row);
+        let others = self.local_users().filter(|other| other.id != user);
+        let mut links = others.filter_map(|other| self.password_link(other, now_ms)?.origin?.by);
+        rows.any(|row| row.user != user && !row.revoked) || links.any(|by| lineage.contains(&by))
+    }
+
     /// The valid descendants of a device among those of the user who owns `asking`. That device and
     /// its own descendants are left out: a phone revokes the lost laptop that once linked it.
     pub fn descendants_for(&self, asking: DeviceId, device: DeviceId) -> Vec<&Device> {

@@ -5,6 +5,7 @@ mod administration;
 mod attributes;
 pub mod device_access;
 mod device_index;
+mod device_keys;
 mod devices;
 mod erasure;
 pub mod factor;

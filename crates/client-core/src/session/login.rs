@@ -3,12 +3,14 @@
 use super::{ClusterDescription, Output, Phase, Session};
 use crate::key::DeviceKey;
 use crate::{ClientError, LoginFactor};
+use bytes::Bytes;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::users::password::prepared;
 use rustchat_wire as wire;
 use rustchat_wire::message::{
-    ClientFeatures, Credentials, Hello, Purpose, Reply, Request, ServerFeatures, Welcome,
+    ClientFeatures, Credentials, FactorInput, Hello, Purpose, Reply, Request, ServerFeatures,
+    Welcome,
 };
 use std::cmp::Ordering;
 
@@ -163,6 +165,20 @@ impl Session {
         self.close(None, text);
     }
 
+    /// Proves that this connection holds the device's key. Empty if there is none.
+    fn signature(&self) -> Bytes {
+        let sign = |key: &DeviceKey| key.sign(self.cluster, self.identity.device, &self.challenge);
+        self.identity.key.as_ref().map(sign).unwrap_or_default()
+    }
+
+    fn factor_input(&self) -> FactorInput {
+        let mut input = self.factor.input(self.cluster, &self.challenge);
+        if input.device.is_none() && self.recognizes_keys() {
+            input.signature = self.signature();
+        }
+        input
+    }
+
     /// Authenticates with the token if there is one, otherwise with the password.
     fn authenticate(&mut self) {
         self.phase = Phase::Login;
@@ -175,15 +191,13 @@ impl Session {
                 Some(invite) if account.register => invite.clone(),
                 _ => String::new(),
             },
-            factor: self.factor.input(self.cluster, &self.challenge),
+            factor: self.factor_input(),
         };
         // A device that has stayed logged in after a reset must still use the link.
         let token = if account.uses_link() { None } else { self.identity.token.as_ref() };
         let message = match (token, &account.password) {
             (Some(token), _) => {
-                let own = &self.identity;
-                let sign = |key: &DeviceKey| key.sign(self.cluster, own.device, &self.challenge);
-                let signature = own.key.as_ref().map(sign).unwrap_or_default();
+                let signature = self.signature();
                 Request::Token { name: account.name.clone(), token: token.clone(), signature }
             }
             (None, _) if self.via.is_some() => {

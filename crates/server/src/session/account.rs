@@ -190,19 +190,31 @@ impl Session {
         now: Instant,
     ) {
         let Some(own) = self.phase.account() else { return };
+        let change = ChangeId(self.unique());
+        let command = |passwords, password_hash| {
+            let by = own.session();
+            let user = own.user;
+            Command::SetPassword(SetPassword {
+                user,
+                by,
+                passwords,
+                password_hash,
+                keep_devices,
+                change,
+            })
+        };
         let (passwords, password_hash) = match result {
             Ok(PasswordChange::Hashed { passwords, password_hash }) => (passwords, password_hash),
             Ok(PasswordChange::AlreadySet) => {
                 return self.settle(request, Ok(Reply::Done { request }));
             }
-            Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
+            Ok(PasswordChange::Wrong) => {
+                self.record_refused_change(&command(0, String::new()), Refusal::BadCredentials);
+                return self.settle(request, Err(Refusal::BadCredentials));
+            }
             Err(failure) => return self.settle(request, Err(failure.refusal())),
         };
-        let change = ChangeId(self.unique());
-        let by = own.session();
-        let user = own.user;
-        let command = SetPassword { user, by, passwords, password_hash, keep_devices, change };
-        self.propose_change(request, change, Command::SetPassword(command), now);
+        self.propose_change(request, change, command(passwords, password_hash), now);
     }
 
     pub(super) fn propose_change(
@@ -240,9 +252,9 @@ impl Session {
         match command {
             Command::RemoveDevice(remove) if remove.device != remove.by.device => {
                 self.warn_of_descendants(remove);
-                self.warn_of_unreached_servers();
+                self.warn_after_revocation(remove.user);
             }
-            Command::SetPassword(set) if !set.keep_devices => self.warn_of_unreached_servers(),
+            Command::SetPassword(set) if !set.keep_devices => self.warn_after_revocation(set.user),
             Command::SetAttribute(SetAttribute {
                 attribute: Attribute::TeamMembers { team, .. },
                 ..

@@ -6,14 +6,15 @@ use super::{Failure, Query, Session, Verified, signature};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rustchat_chat::command::{self, AccountCommand, Command, FactorAction};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::ChangeId;
+use rustchat_chat::ids::{ChangeId, DeviceId, UserId};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::secret::Secret;
 use rustchat_chat::users::factor::{Code, FactorSeed, GivenCode, LoginProof};
 use rustchat_chat::users::password::check_length;
 use rustchat_wire::message::{
-    ChangeFactor, FactorChange, FactorInput, FactorOffer, Reply, is_request_number,
+    ChangeFactor, FactorChange, FactorInput, FactorOffer, PublicKey, Reply, is_request_number,
 };
+use rustchat_wire::proof;
 use tokio::time::Instant;
 
 const WRONG_NEW_CODE: &str =
@@ -54,6 +55,23 @@ impl Session {
             }
             (_, _, None) => LoginProof::None,
         }
+    }
+
+    /// Whether a login with the password has proved that it holds the key of a valid device.
+    pub(super) fn is_signed_by_known_key(
+        &self,
+        user: UserId,
+        device: DeviceId,
+        key: Option<PublicKey>,
+        input: &FactorInput,
+    ) -> bool {
+        let (Some(key), None) = (key, input.device) else { return false };
+        self.context.state.read(|r| {
+            let text = proof::login(r.state.meta().cluster, device, &self.challenge());
+            r.state.supports(Feature::SecondFactor)
+                && r.state.key_holder(user, device, &key).is_some()
+                && signature::verify(&key, &text, &input.signature)
+        })
     }
 
     /// The text of a refusal about the second factor, which clients show as it is.

@@ -409,7 +409,12 @@ impl Session {
             (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
             (Attempt::Verifying { name, key, factor, .. }, Ok(Some(verified))) => {
                 // Only now, after the quorum read, does the state have the signing device.
-                let proof = self.login_proof(&factor);
+                let mut proof = self.login_proof(&factor);
+                if proof == LoginProof::None
+                    && self.is_signed_by_known_key(verified.user, device, key, &factor)
+                {
+                    proof = LoginProof::DeviceKey;
+                }
                 let after = self.epoch(device);
                 self.add_device(
                     NewDevice {
@@ -528,7 +533,7 @@ impl Session {
         }
         let token = login.token;
         let name = login.name.as_str().to_owned();
-        let factor = FactorUse::of(&login.command);
+        let factor = self.context.state.read(|r| FactorUse::of(&r.state, device, &login.command));
         self.finish_login(Account { user, device, epoch }, name, token, login.result, factor);
     }
 

@@ -4,6 +4,7 @@ use crate::audit::Entry;
 use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
 use rustchat_chat::users::factor::{Code, GivenCode, LoginProof};
 use std::net::IpAddr;
 
@@ -28,10 +29,14 @@ pub(super) enum FactorUse {
     RecoveryCode,
     Enrolment,
     Spare,
+    /// With the ID that the device had before a restore, if any.
+    DeviceKey(Option<DeviceId>),
 }
 
 impl FactorUse {
-    pub(super) const fn of(login: &Command) -> Self {
+    /// `state` has applied the login.
+    pub(super) fn of(state: &State, device: DeviceId, login: &Command) -> Self {
+        let Some(row) = state.device(device).map(|device| &device.row) else { return Self::None };
         let proof = match login {
             Command::Register(register) => &register.proof,
             Command::AddDevice(add) => &add.proof,
@@ -39,6 +44,9 @@ impl FactorUse {
             _ => return Self::None,
         };
         match proof {
+            LoginProof::DeviceKey => Self::DeviceKey(state.former_id(row)),
+            // Nobody has checked the code of a user without a factor.
+            _ if state.factor_of(row.user).is_none() => Self::None,
             LoginProof::None | LoginProof::DeviceLink => Self::None,
             LoginProof::Code(GivenCode { code: Code::Totp(_), .. }) => Self::Code,
             LoginProof::Code(GivenCode { code: Code::Recovery(_), .. }) => Self::RecoveryCode,
@@ -77,6 +85,8 @@ impl LoginAttempt {
             FactorUse::Code => ", and gave a code",
             FactorUse::RecoveryCode => ", and gave a recovery code",
             FactorUse::Spare => ", as a spare of a device that gave a code",
+            FactorUse::DeviceKey(None) => ", and the key of this device",
+            FactorUse::DeviceKey(Some(old)) => &format!(", and the key of device {}", old.short()),
             FactorUse::Enrolment => ", and set up a second factor",
         };
         let entry = Entry::login(self.user, from, via).with_device(self.device);

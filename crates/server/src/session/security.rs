@@ -1,11 +1,13 @@
-//! Tells a user of new devices on their account, of wrong codes, and of what a revocation leaves.
+//! Tells a user of new devices on their account, of wrong codes, of a reset of their second factor,
+//! and of what a revocation leaves.
 
 use super::phase::{Account, Phase};
 use super::{Output, Session};
 use rustchat_chat::command::{Attribute, Command, RemoveDevice};
-use rustchat_chat::ids::DeviceId;
+use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Device;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{ClientFeatures, DeviceSummary, Reply, Security, is_request_number};
@@ -20,15 +22,20 @@ fn security_of(state: &State, own: Account) -> Option<Security> {
     let recovery_codes = factor.map_or(0, |factor| factor.recovery_hashes.len());
     let wrong_codes = factor.and_then(|factor| factor.wrong).map_or(0, |wrong| wrong.count);
     let unseen = state.unseen_devices(device).into_iter().take(limits::NEW_DEVICES_LISTED);
+    let is_device_confirmed = state.is_confirmed(device);
+    // A device that has given a code of the new factor knows that the old one is gone.
+    let is_unseen = |at_ms: &u64| !is_device_confirmed && Some(*at_ms) > device.access.told_upto_ms;
     Some(Security {
         request: 0,
         is_enrolled: factor.is_some(),
         is_required: state.is_factor_required(user),
         recovery_codes: u32::try_from(recovery_codes).unwrap_or(u32::MAX),
-        is_device_confirmed: state.is_confirmed(device),
+        is_device_confirmed,
         min_password_chars: state.meta().login_policy.min_password_chars,
         wrong_codes: if wrong_codes < limits::FREE_CODES { 0 } else { wrong_codes },
         new_devices: unseen.map(DeviceSummary::of).collect(),
+        factor_reset_at_ms: user.account.factor_reset_at_ms.filter(is_unseen),
+        has_left_access: false,
     })
 }
 
@@ -52,7 +59,18 @@ impl Session {
         if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
-        self.send(Reply::Security(Security { request, ..self.security(own) }));
+        let has_left_access = self.has_left_access(own.user);
+        self.send(Reply::Security(Security { request, has_left_access, ..self.security(own) }));
+    }
+
+    /// Only an administrator can revoke that access, since it belongs to other accounts.
+    fn has_left_access(&self, user: UserId) -> bool {
+        let now_ms = self.context.clock.now_ms();
+        self.context.state.read(|r| {
+            let is_revoked = |row: &Device| r.state.ids_with_key_of(row).all(|it| it.revoked);
+            r.state.user(user).is_some_and(|it| it.account.operator || it.account.was_operator)
+                && r.state.has_added_to_others(user, is_revoked, now_ms)
+        })
     }
 
     /// Whether the client shows warnings to a person, but does not know [`Reply::Security`]: an IRC
@@ -86,14 +104,24 @@ impl Session {
                 .any(|it| (it.id, it.added_at_ms) == (device.id, device.added_at_ms))
         };
         let untold: Vec<_> = current.new_devices.iter().filter(|it| !is_told(it)).collect();
-        if let Some(newest) = untold.last() {
+        if !untold.is_empty() {
             self.warn(format!(
                 "new on your account: device {}. If that was not you, change your password and \
                  tell an administrator",
                 named(&untold)
             ));
+        }
+        let reset = current.factor_reset_at_ms.filter(|at| Some(*at) != last.factor_reset_at_ms);
+        if let Some(at_ms) = reset {
+            self.warn(format!(
+                "an administrator removed your second factor at {}. If you did not ask for that, \
+                 report it",
+                rfc3339(at_ms)
+            ));
+        }
+        if let Some(upto_ms) = untold.last().map(|it| it.added_at_ms).max(reset) {
             // If this command is lost, the next login repeats the warning.
-            let seen = Attribute::DevicesSeen { upto_ms: newest.added_at_ms };
+            let seen = Attribute::DevicesSeen { upto_ms };
             let command = self.attribute_command(own, seen);
             self.out.push(Output::Submit(Command::SetAttribute(command)));
         }
@@ -133,15 +161,17 @@ impl Session {
         self.send(Reply::Descendants { request, devices });
     }
 
-    /// Tells a user who has revoked devices if some servers may not know of it.
-    pub(super) fn warn_of_unreached_servers(&mut self) {
-        let unreached = self.cluster.voters.saturating_sub(self.cluster.live);
-        if unreached > 0 && self.knows(ClientFeatures::WARNINGS) {
-            self.warn(format!(
-                "{unreached} of {} servers cannot be reached. A server that is cut off lets revoked \
-                 devices read for up to 24 hours: if one was stolen, tell an administrator",
-                self.cluster.voters
-            ));
+    /// Tells a user who has revoked devices of servers that may not know of it, and of access to
+    /// other accounts that is left.
+    pub(super) fn warn_after_revocation(&mut self, user: UserId) {
+        if !self.knows(ClientFeatures::WARNINGS) {
+            return;
+        }
+        if let Some(warning) = self.cluster.revocation_warning() {
+            self.warn(warning);
+        }
+        if self.has_left_access(user) {
+            self.warn(Security::LEFT_ACCESS.to_owned());
         }
     }
 

@@ -96,11 +96,24 @@ fn request(
 
 fn login(add: &AddDevice, answer: Answer) -> Login {
     let (code, enrolment) = match &add.proof {
-        LoginProof::None | LoginProof::DeviceLink | LoginProof::Spare { .. } => (None, None),
+        LoginProof::None
+        | LoginProof::DeviceLink
+        | LoginProof::DeviceKey
+        | LoginProof::Spare { .. } => (None, None),
         LoginProof::Code(code) => (Some(given_code(code)), None),
         LoginProof::Enrolment(new) => (Some(given_code(&new.code)), Some(enrolment(new))),
     };
-    Login { id: add.session.0, device: add.device.0, code, enrolment, answer }
+    let device_key = add.device_key.to_vec();
+    let is_signed = add.proof == LoginProof::DeviceKey;
+    Login {
+        id: add.session.0,
+        device: add.device.0,
+        device_key,
+        is_signed,
+        code,
+        enrolment,
+        answer,
+    }
 }
 
 fn enrolment(new: &factor::Enrolment) -> Enrolment {

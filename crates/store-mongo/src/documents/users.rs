@@ -36,6 +36,7 @@ document!(Account {
     factor: Sparse,
     password_changed_at_ms: Sparse,
     promoted_at_ms: Sparse,
+    factor_reset_at_ms: Sparse,
 });
 
 document!(PasswordLink {

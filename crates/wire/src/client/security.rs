@@ -47,6 +47,8 @@ conversion!(struct Security = pb::Security {
     min_password_chars,
     wrong_codes,
     new_devices: _,
+    factor_reset_at_ms,
+    has_left_access,
 });
 conversion!(struct DeviceSummary = pb::DeviceSummary {
     id: _,

@@ -36,6 +36,7 @@ impl Convert<Option<pb::LoginProof>> for LoginProof {
         let proof = match self {
             Self::None => return None,
             Self::DeviceLink => Proof::DeviceLink(pb::FactorFlag {}),
+            Self::DeviceKey => Proof::DeviceKey(pb::FactorFlag {}),
             &Self::Spare { parent, at_ms } => {
                 Proof::Spare(pb::SpareDevice { parent: parent.to_pb(), at_ms })
             }
@@ -49,6 +50,7 @@ impl Convert<Option<pb::LoginProof>> for LoginProof {
         let Some(pb::LoginProof { proof }) = message else { return Ok(Self::None) };
         Ok(match proof.ok_or(WireError::Field("proof of a login"))? {
             Proof::DeviceLink(pb::FactorFlag {}) => Self::DeviceLink,
+            Proof::DeviceKey(pb::FactorFlag {}) => Self::DeviceKey,
             Proof::Spare(pb::SpareDevice { parent, at_ms }) => {
                 Self::Spare { parent: Convert::from_pb(parent)?, at_ms }
             }

@@ -15,7 +15,8 @@ pub struct FactorInput {
     pub seed: Option<FactorSeed>,
     /// For the login of an operator or a spare device: a device that has given a code.
     pub device: Option<DeviceId>,
-    /// That device's signature over [`crate::proof::operator_login`].
+    /// That device's signature over [`crate::proof::operator_login`]. Without `device`, a signature
+    /// over [`crate::proof::login`] with the login's own key.
     pub signature: Bytes,
 }
 
@@ -78,6 +79,23 @@ pub struct Security {
     pub wrong_codes: u32,
     /// Those that this device has not shown yet, oldest first.
     pub new_devices: Vec<DeviceSummary>,
+    /// When an administrator removed the second factor, if this device has not shown that yet.
+    pub factor_reset_at_ms: Option<u64>,
+    /// Only in an answer: revoked devices of this operator have added access to other accounts that
+    /// still works.
+    pub has_left_access: bool,
+}
+
+impl Security {
+    /// The warning for [`Self::has_left_access`].
+    pub const LEFT_ACCESS: &str = "your revoked devices have added webhooks, links or devices of \
+        other users, which still work. If a device was stolen, review them with `rustchat user \
+        revoke NAME DEVICE`";
+
+    /// The time of the newest notice, with which a device dismisses them all.
+    pub fn newest_notice_ms(&self) -> Option<u64> {
+        self.new_devices.iter().map(|it| it.added_at_ms).chain(self.factor_reset_at_ms).max()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -76,6 +76,20 @@ pub struct ClusterState {
     pub voters: u32,
 }
 
+impl ClusterState {
+    /// The warning for a user who has revoked devices, if some servers may not know of it.
+    pub fn revocation_warning(&self) -> Option<String> {
+        let Self { live, voters, .. } = *self;
+        (live < voters).then(|| {
+            format!(
+                "{} of {voters} servers cannot be reached. A server that is cut off lets revoked \
+                 devices read for up to 24 hours: if one was stolen, tell an administrator",
+                voters - live
+            )
+        })
+    }
+}
+
 /// Answer to [`Purpose::Where`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Where {

@@ -28,7 +28,8 @@ fn enrolment(rng: &mut StdRng) -> Box<Enrolment> {
 }
 
 pub(super) fn proof(rng: &mut StdRng) -> LoginProof {
-    match rng.random_range(0..5) {
+    match rng.random_range(0..6) {
+        5 => LoginProof::DeviceKey,
         4 => LoginProof::Spare { parent: device(rng), at_ms: rng.random() },
         0 => LoginProof::None,
         1 => LoginProof::DeviceLink,
@@ -156,6 +157,8 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             min_password_chars: rng.random(),
             wrong_codes: rng.random(),
             new_devices: list(rng, 0, summary),
+            has_left_access: rng.random(),
+            factor_reset_at_ms: some(rng, Rng::random),
         }),
     }
 }

@@ -360,6 +360,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         factor: some(rng, factors::factor),
         password_changed_at_ms: some(rng, Rng::random),
         promoted_at_ms: some(rng, Rng::random),
+        factor_reset_at_ms: some(rng, Rng::random),
     };
     rows::User {
         id: user(rng),

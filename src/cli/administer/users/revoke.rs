@@ -62,6 +62,14 @@ fn report(who: &NamedArgs, revocation: &Revocation) {
         false => "warning: these descend from what you revoked, and still work:",
     };
     list(heading, &revocation.descendants);
+    if revocation.descendants.iter().any(|it| it.kind == "hook") {
+        warn(match revocation.descendants_revoked {
+            true => "warning: the revoked webhooks deliver no more alerts: run `rustchat hook add`",
+            false => {
+                "revoking the webhooks stops their alerts; `rustchat hook revoke` ends just one"
+            }
+        });
+    }
 }
 
 fn list(heading: &str, credentials: &[Credential]) {

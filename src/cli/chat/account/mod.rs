@@ -27,7 +27,7 @@ use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, LoginFactor, StartOptions,
 };
 use rustchat_wire::invitation::INVALID_LINK;
-use rustchat_wire::message::ClusterState;
+use rustchat_wire::message::Security;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -40,15 +40,14 @@ async fn subscribed(client: &Client) -> Vec<DeviceId> {
     subscriptions.iter().map(|subscription| subscription.device).collect()
 }
 
-/// Tells a user who has revoked devices if some servers may not know of it.
-fn warn_of_unreached_servers(client: &Client) {
-    let ClusterState { live, voters, .. } = client.cluster_state();
-    if live < voters {
-        warn(&format!(
-            "{} of {voters} servers cannot be reached. A server that is cut off lets revoked \
-             devices read for up to 24 hours: if one was stolen, tell an administrator",
-            voters - live
-        ));
+/// Tells a user who has revoked devices of servers that may not know of it, and of access to other
+/// accounts that is left. Account commands do not read the server's own warnings.
+async fn warn_after_revocation(client: &Client) {
+    if let Some(warning) = client.cluster_state().revocation_warning() {
+        warn(&warning);
+    }
+    if client.security().await.is_ok_and(|security| security.has_left_access) {
+        warn(Security::LEFT_ACCESS);
     }
 }
 
@@ -59,7 +58,7 @@ async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientErr
         client.log_out().await?;
     } else {
         client.revoke(device).await?;
-        warn_of_unreached_servers(&client);
+        warn_after_revocation(&client).await;
     }
     if ends_push {
         warn(&PagingWarning::SubscriptionEnded.to_string());

@@ -1,7 +1,7 @@
 //! `rustchat passwd`: changes a user's password.
 
 use super::args::PasswdArgs;
-use super::{log_in, subscribed, warn_of_unreached_servers};
+use super::{log_in, subscribed, warn_after_revocation};
 use crate::cli::chat::connect::client_config;
 use rustchat_chat::refusal::Refusal;
 use rustchat_cli_core::console::output::{print_lines, warn};
@@ -32,7 +32,7 @@ pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
         !args.keep_devices && subscribed(&client).await.iter().any(|it| *it != client.device());
     let result = client.change_password(request).await;
     if result.is_ok() && !args.keep_devices {
-        warn_of_unreached_servers(&client);
+        warn_after_revocation(&client).await;
     }
     client.close().await;
     match result {

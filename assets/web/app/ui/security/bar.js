@@ -1,5 +1,5 @@
-// The bar that tells the user of new devices, wrong codes, a missing second factor and unsaved
-// recovery codes.
+// The bar that tells the user of new devices, wrong codes, a removed or missing second factor,
+// and unsaved recovery codes.
 
 import { showDevices } from "../dialogs/devices.js";
 import { deviceLabel } from "../dialogs/revoke.js";
@@ -34,11 +34,15 @@ function newDevicesInWords(devices) {
  * @param {object} props
  * @param {boolean} props.hasUnsavedCodes
  * @param {number} props.wrongCodes
+ * @param {boolean} props.isEnrolled
  * @param {boolean} props.mustEnrol
+ * @param {string} props.resetTime When an administrator removed the factor; empty if none has.
  * @param {string} props.newDevices
  * @param {Record<"showCodes" | "change" | "setUp" | "review" | "dismiss", () => unknown>} props.actions
  */
-function barView({ hasUnsavedCodes, wrongCodes, mustEnrol, newDevices, actions }) {
+function barView(props) {
+  const { hasUnsavedCodes, wrongCodes, isEnrolled, mustEnrol, resetTime, newDevices, actions } =
+    props;
   const link = { class: "link-button" };
   return [
     hasUnsavedCodes &&
@@ -54,6 +58,14 @@ function barView({ hasUnsavedCodes, wrongCodes, mustEnrol, newDevices, actions }
         { class: "wrong-codes" },
         `Somebody gave ${counted(wrongCodes, "wrong code")} for your account. If that was not you, they have your password or one of your devices.`,
         button("Change your password", actions.change, link),
+      ),
+    resetTime !== "" &&
+      h(
+        "p",
+        { class: "factor-reset" },
+        `An administrator removed your second factor (${resetTime}). If you did not ask for that, report it.`,
+        !isEnrolled && button("Set it up again", actions.setUp, link),
+        button("Dismiss", actions.dismiss, { ...link, name: "dismiss-reset" }),
       ),
     mustEnrol &&
       h(
@@ -97,14 +109,17 @@ export class SecurityBar {
     if (codes && codes !== this.#shownCodes) showRecoveryCodes(chat, model);
     this.#shownCodes = codes;
     const { wrongCodes = 0, isRequired, isEnrolled, newDevices = [] } = model.security ?? {};
+    const resetAtMs = model.security?.factorResetAtMs;
     const devicesSeenMs = newDevices.reduce(
       (ms, { addedAtMs }) => (addedAtMs > ms ? addedAtMs : ms),
-      0n,
+      resetAtMs ?? 0n,
     );
     const props = {
       hasUnsavedCodes: codes !== undefined,
       wrongCodes,
+      isEnrolled: Boolean(isEnrolled),
       mustEnrol: Boolean(isRequired && !isEnrolled),
+      resetTime: resetAtMs ? timeInWords(Number(resetAtMs), "date") : "",
       newDevices: newDevicesInWords(newDevices),
       actions: {
         showCodes: () => showRecoveryCodes(chat, model),

@@ -75,7 +75,7 @@ pub(crate) async fn revoke(admin: &AdminServices, order: Revoke<'_>) -> Reply<Re
     let device = server.state.read(|r| named_device(&r.state, &order))?;
     let family = |chat: &Chat| {
         let roots = match device {
-            Some(one) => BTreeSet::from([one]),
+            Some(one) => ids_of_device(chat, one),
             None => device_ids(chat, order.user),
         };
         Family::of(chat, &roots)
@@ -104,6 +104,7 @@ pub(crate) async fn revoke(admin: &AdminServices, order: Revoke<'_>) -> Reply<Re
         revoked.0.retain(|key, _| !descendants.0.contains_key(key));
         (revoked, descendants)
     };
+    let descendants_revoked = order.with_descendants && !descendants.0.is_empty();
     let unapplied = Unapplied::find(admin).await;
     let answer = server.state.read(|r| {
         let valid = r.state.devices_of(order.user).filter(|device| !device.row.revoked);
@@ -111,7 +112,7 @@ pub(crate) async fn revoke(admin: &AdminServices, order: Revoke<'_>) -> Reply<Re
             device: device.map(|id| id.to_string()),
             cancelled: cancelled.into_credentials(),
             descendants: descendants.into_credentials(),
-            descendants_revoked: order.with_descendants,
+            descendants_revoked,
             unknown_origin: valid.filter(|device| !device.row.access.has_origin()).count(),
             unapplied_servers: unapplied.node_ids(),
         };
@@ -120,10 +121,10 @@ pub(crate) async fn revoke(admin: &AdminServices, order: Revoke<'_>) -> Reply<Re
     Ok(unapplied.warn_in(answer))
 }
 
-/// Whether the user's devices, revoked or not, have added valid access to other accounts.
-pub(crate) fn has_added_to_others(chat: &Chat, user: UserId) -> bool {
-    let family = Family::of(chat, &device_ids(chat, user));
-    family.into_selection(true).owners().any(|owner| owner != user)
+/// A restore may have given the device a new ID, and the administrator may know either one.
+fn ids_of_device(chat: &Chat, id: DeviceId) -> BTreeSet<DeviceId> {
+    let rows = chat.device(id).into_iter().flat_map(|device| chat.ids_with_key_of(&device.row));
+    rows.map(|row| row.id).collect()
 }
 
 fn device_ids(chat: &Chat, user: UserId) -> BTreeSet<DeviceId> {
@@ -144,7 +145,7 @@ fn named_device(chat: &Chat, order: &Revoke<'_>) -> Result<Option<DeviceId>, Adm
     if meant.is_empty() {
         // Logging out must not hide what a device has added.
         let has_left_access = |row: &&Device| {
-            let family = Family::of(chat, &BTreeSet::from([row.id]));
+            let family = Family::of(chat, &ids_of_device(chat, row.id));
             order.with_descendants || !family.into_selection(true).0.is_empty()
         };
         meant.extend(rows().filter(has_id).filter(has_left_access));

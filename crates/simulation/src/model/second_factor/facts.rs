@@ -42,6 +42,9 @@ pub(crate) enum Answer {
 pub(crate) struct Login {
     pub id: RequestId,
     pub device: DeviceId,
+    pub device_key: Vec<u8>,
+    /// The login gives its signature in place of a code.
+    pub is_signed: bool,
     /// With an enrolment, this is its code.
     pub code: Option<GivenCode>,
     pub enrolment: Option<Enrolment>,

@@ -36,6 +36,8 @@ impl Device {
 pub(crate) struct SecondFactor {
     pub factor: Option<Factor>,
     devices: BTreeMap<DeviceId, Device>,
+    /// The keys of the devices that were admitted.
+    device_keys: BTreeSet<Vec<u8>>,
     accepted_changes: BTreeSet<RequestId>,
     is_operator: bool,
     account_version: u64,
@@ -105,6 +107,9 @@ impl SecondFactor {
         }
         let mut uses_code = false;
         match (&mut self.factor, &login.enrolment) {
+            _ if login.is_signed && self.device_keys.contains(&login.device_key) => {
+                expect(login.answer, &[Answer::Accepted])?;
+            }
             (Some(factor), _) if device.is_retry(factor.key, login) => {
                 expect(login.answer, &[Answer::Accepted])?;
             }
@@ -128,6 +133,7 @@ impl SecondFactor {
             return Ok(());
         }
         device.logins.push(login.id);
+        self.device_keys.insert(login.device_key.clone());
         if uses_code {
             device.spent = self.factor.as_ref().map(|factor| factor.key).zip(login.code);
         }

@@ -9,8 +9,10 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::text::printable;
 use rustchat_wire::message::Security;
 
-/// Digits of a device ID that are shown, as in `rustchat devices`.
-const ID_DIGITS: usize = 12;
+const DEVICE_ADVICE: &str =
+    "If one of these is not yours, run `rustchat passwd`, which logs out all other devices";
+const RESET_ADVICE: &str = "An administrator removed your second factor. If you did not ask for that, \
+                            report it. /factor sets up a new one";
 
 pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut Vec<Effect>) {
     let before = std::mem::replace(&mut model.security, security);
@@ -20,6 +22,7 @@ pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut V
         |id, at_ms| before.new_devices.iter().any(|it| (it.id, it.added_at_ms) == (id, at_ms));
     let lacks_factor = |security: &Security| security.is_required && !security.is_enrolled;
     let has_news = now.new_devices.iter().any(|it| !is_known(it.id, it.added_at_ms))
+        || now.factor_reset_at_ms > before.factor_reset_at_ms
         || (now.wrong_codes > 0 && before.wrong_codes == 0)
         || (lacks_factor(now) && !lacks_factor(&before));
     if !has_news {
@@ -34,24 +37,30 @@ pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut V
     })));
 }
 
-/// Runs `/devices`: lists the new devices, and tells the cluster that the user has seen them.
+/// Runs `/devices`: shows the new devices and any reset of the second factor, and tells the cluster
+/// that the user has seen them.
 pub(super) fn devices(model: &mut Model, effects: &mut Vec<Effect>) {
-    let new = &model.security.new_devices;
-    let Some(upto_ms) = new.iter().map(|it| it.added_at_ms).max() else {
+    let security = &model.security;
+    let Some(upto_ms) = security.newest_notice_ms() else {
         return model.show_info("No new devices. `rustchat devices` lists all of them");
     };
-    let mut lines = vec![
-        "If one of these is not yours, run `rustchat passwd`, which logs out all other devices"
-            .to_owned(),
-    ];
-    for device in new {
-        let id: String = device.id.to_string().chars().take(ID_DIGITS).collect();
-        lines.push(format!("New: {id} {}", model.device_text(device)));
+    let mut lines = Vec::new();
+    if security.factor_reset_at_ms.is_some() {
+        lines.push(RESET_ADVICE.to_owned());
+    }
+    if !security.new_devices.is_empty() {
+        lines.push(DEVICE_ADVICE.to_owned());
+    }
+    for device in &security.new_devices {
+        lines.push(format!("New: {} {}", device.id.short(), model.device_text(device)));
     }
     answer_lines(model, lines);
     let seen = SetAttribute(Attribute::DevicesSeen { upto_ms });
     effects.push(Effect::request(seen, move |model, result, _| match result {
-        Ok(()) => model.security.new_devices.retain(|it| it.added_at_ms > upto_ms),
+        Ok(()) => {
+            model.security.new_devices.retain(|it| it.added_at_ms > upto_ms);
+            model.security.factor_reset_at_ms.take_if(|at_ms| *at_ms <= upto_ms);
+        }
         Err(why) => model.show_error(format!("The warning of new devices stays: {why}")),
     }));
 }

@@ -1,4 +1,4 @@
-//! Warnings about the user's account: new devices, wrong codes, and a missing factor.
+//! Warnings about the user's account: new devices, wrong codes, and a removed or missing factor.
 
 use super::Model;
 use rustchat_wire::message::DeviceSummary;
@@ -21,6 +21,10 @@ impl Model {
                 1 => format!("New on your account: {}", self.device_text(newest)),
                 count => format!("{count} new on your account, last {}", self.device_text(newest)),
             };
+            alerts.push(SecurityAlert { text, action: "/devices" });
+        }
+        if security.factor_reset_at_ms.is_some() {
+            let text = "An administrator removed your second factor".to_owned();
             alerts.push(SecurityAlert { text, action: "/devices" });
         }
         if security.wrong_codes > 0 {

@@ -69,3 +69,15 @@ fn wrong_codes_and_a_missing_factor_say_what_to_do() {
     b.keys("/factor enter");
     assert!(b.model.terminal.wants_factor_setup && b.effects.contains(&Effect::Quit));
 }
+
+#[test]
+fn a_reset_of_the_factor_is_announced_once() {
+    let mut b = Bench::new(80, 24, 0);
+    let security = Security { factor_reset_at_ms: Some(5000), ..Security::default() };
+    b.tell(ClientEvent::Security(security.clone()));
+    b.tell(ClientEvent::Security(security));
+    b.shows("An administrator removed your second factor");
+    assert_eq!(notifications(&b), 1);
+    b.keys("/devices enter");
+    b.shows("/factor sets up a new one");
+}
