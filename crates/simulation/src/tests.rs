@@ -180,7 +180,16 @@ fn the_model_rejects_wrong_answers_to_codes() {
     let recovery = Code::Recovery([1; 32]);
     let login = |id, device, code: Option<Code>, answer| {
         let code = code.map(given);
-        Login { id: [id; 16], device: [device; 16], code, enrolment: None, answer }
+        let device_key = vec![device];
+        Login {
+            id: [id; 16],
+            device: [device; 16],
+            device_key,
+            is_signed: false,
+            code,
+            enrolment: None,
+            answer,
+        }
     };
     // Each login is a device, its code and the answer.
     let accepts = |logins: &[(u8, Option<Code>, Answer)]| {
