@@ -270,3 +270,18 @@ fn a_reader_of_everything_goes_on_where_it_stopped() {
     alice.send("bob", &["four"]);
     assert_eq!(everything("3"), "two three four");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_next_run_says_if_a_queued_message_cannot_be_sent() {
+    let mut cluster = Cluster::of(1);
+    let alice = cluster.person("alice");
+    given_up(&alice.run(&["--send", "bob", "--json", "--within", "1s"], &["queued"]));
+    cluster.start_all();
+    cluster.leader();
+    // Bob is looked up before this message is committed.
+    let failed = ends(&alice.run(&["--send", "alice"], &["now"]), 0);
+    assert!(failed.contains("messages of an earlier run were not sent (1 in all)"), "{failed}");
+    let later = ends(&alice.run(&["--send", "alice"], &["later"]), 0);
+    assert!(!later.contains("earlier run"), "{later}");
+}

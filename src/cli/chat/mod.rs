@@ -12,6 +12,7 @@ mod login_notice;
 mod options;
 mod pipe;
 mod print;
+mod queued_before;
 mod recipient;
 pub(super) mod screen;
 pub(super) mod search;

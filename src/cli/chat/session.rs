@@ -5,6 +5,7 @@ use super::args::ChatArgs;
 use super::connect::{ask_password, ask_which, client_config};
 use super::first_login;
 use super::login_notice::LoginNotice;
+use super::queued_before::QueuedBefore;
 use super::second_factor::SecondFactor;
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::messages::Run;
@@ -63,11 +64,13 @@ pub(super) struct ScriptClient {
     is_outage_reported: bool,
     /// The server's warnings that were printed. Each is printed once.
     warned: BTreeSet<String>,
+    queued_before: QueuedBefore,
 }
 
 impl Drop for ScriptClient {
     /// A command may end on the outcome of its last message before it has read its warning.
     fn drop(&mut self) {
+        self.queued_before.warn_of_failed(&self.client);
         self.events.close();
         while let Some(event) = self.next_deferred().or_else(|| self.events.try_recv().ok()) {
             if let ClientEvent::Warning(text) = event {
@@ -144,6 +147,7 @@ impl ScriptClient {
         // as delivered.
         client.mark_by_hand();
         let mut session = Self {
+            queued_before: QueuedBefore::of(&client),
             client,
             me: UserId::default(),
             name: config.account.name.clone(),
