@@ -2,7 +2,7 @@
 
 use super::args::NamedArgs;
 use super::requests::send;
-use super::tables::credential_table;
+use super::tables::{credential_table, warn_of_cancelled_links};
 use rustchat_admin_api::Answer;
 use rustchat_admin_api::revocation::{Credential, Revocation};
 use rustchat_admin_api::users::Order;
@@ -62,6 +62,9 @@ fn report(who: &NamedArgs, revocation: &Revocation) {
         false => "warning: these descend from what you revoked, and still work:",
     };
     list(heading, &revocation.descendants);
+    let descendants =
+        if revocation.descendants_revoked { &revocation.descendants[..] } else { &[] };
+    warn_of_cancelled_links(revocation.cancelled.iter().chain(descendants));
     if revocation.descendants.iter().any(|it| it.kind == "hook") {
         warn(match revocation.descendants_revoked {
             true => "warning: the revoked webhooks deliver no more alerts: run `rustchat hook add`",

@@ -1,6 +1,6 @@
 //! `rustchat user revoke --everybody --added-since TIME`.
 
-use super::tables::credential_table;
+use super::tables::{credential_table, warn_of_cancelled_links};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
@@ -143,16 +143,14 @@ fn report_remains(all: &Document) {
         warn("the list may lack what an interrupted request has revoked");
     }
     warn_of_lost_push(lose_push);
-    if revoked.iter().any(|credential| credential.id.is_none()) {
-        warn("`rustchat user links --expired` makes new login links for users without a password");
-    }
+    warn_of_cancelled_links(revoked.iter());
     if !spared.is_empty() {
         warn("these are left as they are. If you do not recognise one, run its command:");
         spared.iter().for_each(|it| warn(&format!("  {}  # {}", it.revoke, it.text)));
     }
     warn(
-        "a stolen password still works, and roles in rooms are unchanged: `rustchat events --kind \
-         audit` shows who has used or changed them",
+        "a stolen password still works, and roles in rooms and the login policy are unchanged: \
+         `rustchat events --kind audit` shows who has used or changed them",
     );
 }
 

@@ -6,6 +6,7 @@ use rustchat_admin_api::revocation::Credential;
 use rustchat_admin_api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::rows::UserStatus;
+use rustchat_cli_core::console::output::warn;
 use rustchat_report::columns::{Column, lay_out};
 use std::io::{self, IsTerminal};
 use std::time::Duration;
@@ -166,6 +167,13 @@ pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<Stri
 
 fn role(user: &UserEntry) -> String {
     flags(&[(user.operator, "operator"), (user.emergency, "emergency"), (user.bot, "bot")])
+}
+
+/// Follows a table of revoked credentials.
+pub(super) fn warn_of_cancelled_links<'a>(mut revoked: impl Iterator<Item = &'a Credential>) {
+    if revoked.any(|credential| credential.id.is_none()) {
+        warn("`rustchat user links --expired` makes new login links for users without a password");
+    }
 }
 
 #[cfg(test)]
