@@ -155,6 +155,7 @@ impl Device {
     /// The files cannot be written.
     pub fn renew(&mut self) -> io::Result<()> {
         self.renew_key()?;
+        self.binding = ClusterBinding::default();
         self.renew_id()
     }
 
@@ -169,7 +170,9 @@ impl Device {
         self.generation = None;
         self.set_token(None)?;
         self.save_positions(BTreeMap::new())?;
-        self.binding = ClusterBinding::default();
+        // The user's other devices on this machine may still belong to a former cluster.
+        let former = std::mem::take(&mut self.binding.former);
+        self.binding = ClusterBinding { former, ..ClusterBinding::default() };
         self.save_identity()
     }
 

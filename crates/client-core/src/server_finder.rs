@@ -39,6 +39,8 @@ pub(super) struct ServerFinder {
     pub last: Option<ClusterId>,
     /// Every cluster for which the user has a device on this machine.
     pub used: Vec<ClusterId>,
+    /// Those of them that have replaced the cluster `bound` for another device.
+    pub successors: Vec<ClusterId>,
     /// Servers known from earlier processes (`host:port`).
     pub remembered: Vec<String>,
     /// Servers that the cluster has reported in this process.
@@ -167,7 +169,9 @@ impl ServerFinder {
             _ if home.is_none() || home == last => last_used.servers,
             _ => Vec::new(),
         };
+        let successors = used.iter().filter(|used| cluster.is_some_and(|own| used.replaces(own)));
         Ok(Self {
+            successors: successors.map(|used| used.cluster).collect(),
             finding,
             bound: cluster,
             home,

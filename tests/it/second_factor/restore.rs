@@ -1,6 +1,7 @@
 //! Devices whose messages a restore has lost.
 
 use super::*;
+use rustchat_client_core::device::{Device, LocalDevice};
 
 #[test]
 #[ignore = "needs zbarimg and oathtool: tests/all"]
@@ -39,7 +40,7 @@ fn a_known_device_needs_no_code_after_a_restore_and_a_later_one_needs_one() {
 fn the_public_half_of_a_known_key_does_not_replace_the_code() {
     let (cluster, laptop) = start(Stores::Embedded, 1);
     enrol(&laptop);
-    let local = rustchat_client_core::device::LocalDevice::all(&laptop.state(), "alice").remove(0);
+    let local = LocalDevice::all(&laptop.state(), "alice").remove(0);
     let mut login =
         Credentials { key: Some(local.login_key().unwrap().public()), ..credentials("") };
     for signature in [vec![], vec![7; 64]] {
@@ -48,4 +49,35 @@ fn the_public_half_of_a_known_key_does_not_replace_the_code() {
         raw.send(&Request::Login(login.clone()));
         assert_eq!(answer(&mut raw), Err(Refusal::CodeNeeded));
     }
+}
+
+#[test]
+#[ignore = "needs zbarimg and oathtool: tests/all"]
+fn the_other_devices_of_a_machine_follow_two_restores_without_a_code() {
+    let (mut cluster, laptop) = start(Stores::Embedded, 1);
+    // A command takes the first device that no process holds.
+    let hold = || Device::take(&laptop.state(), "alice", None).unwrap();
+    let first = hold();
+    json(&laptop, "devices");
+    let second = hold();
+    json(&laptop, "devices");
+    drop((first, second));
+    enrol(&laptop);
+    for name in ["first.backup", "second.backup"] {
+        let file = cluster.home().join(name);
+        cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
+        laptop.send("alice", &["lost in the restore"]);
+        cluster.kill(1);
+        assert!(cluster.node(1).restore(&file, &["--successor", "--move-aside"]).status.success());
+        cluster.up(1);
+        cluster.healthy();
+        laptop.send("alice", &["the first device has followed"]);
+    }
+
+    let (first, _outbox) = hold();
+    json(&laptop, &format!("devices --server {}", cluster.address(1)));
+    let _second = hold();
+    let id = first.cluster.unwrap().to_string();
+    let by_id = laptop.anywhere();
+    json(&by_id, &format!("devices --cluster {id}"));
 }

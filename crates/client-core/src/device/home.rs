@@ -49,6 +49,11 @@ impl UsedCluster {
         all.iter().find(|used| !used.aside)
     }
 
+    /// Whether this cluster was restored from a backup of `other`, and has taken its place.
+    pub fn replaces(&self, other: ClusterId) -> bool {
+        self.former.contains(&other.to_string())
+    }
+
     /// True if `named`, a name or an ID, means this cluster.
     pub fn is(&self, named: &str) -> bool {
         match ClusterId::parse(named) {
@@ -76,9 +81,13 @@ impl<'a> ClusterChoice<'a> {
         // Messages written before any cluster knew the device are meant for the home cluster.
         let Some((identity, cluster)) = bound else { return waiting == 0 || self.is_home() };
         match (self.named, &self.home) {
-            (Some(named), _) => {
+            (Some(named), home) => {
                 let by_name = identity.binding.cluster_name.as_deref() == Some(named);
-                cluster == named || (by_name && !identity.binding.aside)
+                let is_replaced =
+                    |home: &UsedCluster| home.is(named) && home.former.contains(cluster);
+                cluster == named
+                    || (by_name && !identity.binding.aside)
+                    || home.as_ref().is_some_and(is_replaced)
             }
             (None, Some(home)) => {
                 let own = home.cluster.to_string();

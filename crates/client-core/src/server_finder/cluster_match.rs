@@ -36,6 +36,10 @@ impl ServerFinder {
         if Some(cluster) == self.own_cluster() || cluster == ClusterId::default() {
             return ClusterMatch::Meant;
         }
+        // This device has yet to follow the user's others, even if the user names the new cluster.
+        if self.successors.contains(&cluster) && self.named_id().is_none_or(|id| id == cluster) {
+            return ClusterMatch::Instead;
+        }
         if let Some(id) = self.named_id() {
             return if id == cluster { ClusterMatch::Meant } else { ClusterMatch::Other };
         }
