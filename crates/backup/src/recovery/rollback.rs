@@ -199,7 +199,7 @@ fn of_user(old: &State, user: &User) -> Vec<String> {
 }
 
 fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
-    let is_revoked = old.device(device.id)?.row.revoked;
+    let is_revoked = old.ids_with_key_of(&old.device(device.id)?.row).all(|row| row.revoked);
     let kind = match (&device.token, device.hook()) {
         (_, Some(_)) => "hook",
         (Some(_), None) => "token",

@@ -32,6 +32,11 @@ impl State {
             return;
         }
         let mut devices = vec![device];
+        if self.supports(Feature::SecondFactor) {
+            devices.extend(
+                Some(self.current_id(device)).filter(|id| ![device, by.device].contains(id)),
+            );
+        }
         if with_descendants {
             devices.extend(self.descendants_for(by.device, device).iter().map(|row| row.id));
         } else if device == by.device {

@@ -9,33 +9,33 @@ use crate::state::State;
 use crate::users::device_access::DeviceAccess;
 
 impl State {
-    /// The IDs under which this device is known, revoked or not, including its own.
+    /// The IDs under which this device is known, revoked or not, including its own. A revocation
+    /// covers them all, so that a stolen device cannot evade it by changing its ID.
     pub fn ids_with_key_of(&self, row: &Device) -> impl Iterator<Item = &Device> {
         let rows = self.devices_of(row.user).map(|device| &device.row);
         rows.filter(|other| other.id == row.id || !row.key.is_empty() && other.key == row.key)
+    }
+
+    /// The ID that this device has now, which is `id` unless it has changed it.
+    pub(super) fn current_id(&self, id: DeviceId) -> DeviceId {
+        let replaced = self.device(id).map(|device| &device.row).filter(|row| row.revoked);
+        let mut rows = replaced.into_iter().flat_map(|row| self.ids_with_key_of(row));
+        rows.find(|row| !row.revoked).map_or(id, |row| row.id)
     }
 
     /// The valid device that a login as `device` with this key continues.
     pub fn key_holder(&self, user: UserId, device: DeviceId, key: &[u8]) -> Option<&Device> {
         let has_key = |row: &&Device| !key.is_empty() && row.key == key && row.token.is_none();
         // With an existing ID, a stolen device could pose as another of the user's devices.
-        let is_unused_id = self.device(device).is_none();
+        let may_change_id = self.meta.began_ms > 0 && self.device(device).is_none();
         let mut holders = self.valid_devices(user).filter(has_key);
-        holders.find(|row| row.id == device || is_unused_id && self.may_change_id(row))
+        holders.find(|row| row.id == device || may_change_id)
     }
 
     /// The ID that this device had before a restore, if any.
     pub fn former_id(&self, row: &Device) -> Option<DeviceId> {
         let parent = &self.device(row.access.added_by?)?.row;
         (!row.key.is_empty() && parent.key == row.key).then_some(parent.id)
-    }
-
-    /// A device changes its ID once for each restore. Otherwise a stolen one could keep evading
-    /// its revocation.
-    fn may_change_id(&self, row: &Device) -> bool {
-        let began_ms = self.meta.began_ms;
-        let is_recent = row.access.announced_at_ms >= Some(began_ms);
-        began_ms > 0 && !(is_recent && self.former_id(row).is_some())
     }
 
     /// The access of the device that replaces `old`.

@@ -67,9 +67,8 @@ impl State {
     pub fn unseen_devices(&self, own: &Device) -> Vec<&Device> {
         let is_unseen = |row: &&Device| {
             let is_own_token = row.token.is_some() && row.access.added_by == Some(own.id);
-            row.id != own.id
-                && !is_own_token
-                && row.access.announced_at_ms > own.access.told_upto_ms
+            let is_own_id = row.id == own.id || !own.key.is_empty() && row.key == own.key;
+            !is_own_id && !is_own_token && row.access.announced_at_ms > own.access.told_upto_ms
         };
         let rows = self.devices_of(own.user).map(|device| &device.row);
         let mut unseen: Vec<_> = rows.filter(is_unseen).collect();

@@ -113,9 +113,11 @@ impl Session {
         }
         let reset = current.factor_reset_at_ms.filter(|at| Some(*at) != last.factor_reset_at_ms);
         if let Some(at_ms) = reset {
+            let since =
+                if current.is_enrolled { ", and somebody has set up a new one" } else { "" };
             self.warn(format!(
-                "an administrator removed your second factor at {}. If you did not ask for that, \
-                 report it",
+                "an administrator removed your second factor at {}{since}. If you did not ask for \
+                 that, report it",
                 rfc3339(at_ms)
             ));
         }

@@ -63,7 +63,9 @@ function barView(props) {
       h(
         "p",
         { class: "factor-reset" },
-        `An administrator removed your second factor (${resetTime}). If you did not ask for that, report it.`,
+        `An administrator removed your second factor (${resetTime}).`,
+        isEnrolled && " Somebody has set up a new one since.",
+        " If you did not ask for that, report it.",
         !isEnrolled && button("Set it up again", actions.setUp, link),
         button("Dismiss", actions.dismiss, { ...link, name: "dismiss-reset" }),
       ),

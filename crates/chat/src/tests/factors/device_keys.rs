@@ -28,7 +28,7 @@ impl World {
 }
 
 #[test]
-fn a_key_admits_another_id_once_for_each_restore() {
+fn a_key_admits_a_new_id_after_a_restore() {
     let mut world = World::with_laptop();
     assert_eq!(world.log_in_with_key(11, 11), Ok(()));
     assert_eq!(world.log_in_with_key(12, 11), Err(CodeNeeded), "without a restore");
@@ -37,10 +37,16 @@ fn a_key_admits_another_id_once_for_each_restore() {
     assert_eq!(world.log_in_with_key(12, 11), Ok(()));
     assert_eq!(world.log_in_with_key(12, 11), Ok(()), "after a lost answer");
     assert!(!world.is_valid(11) && world.is_valid(12));
-    assert_eq!(world.log_in_with_key(13, 11), Err(CodeNeeded));
-    assert_eq!(world.log_in_with_key(11, 11), Err(CodeNeeded));
-    world.restore();
+    assert_eq!(world.log_in_with_key(11, 11), Err(CodeNeeded), "a revoked ID");
+    // A client whose ID is newer than the backup logs in before it learns of its lost messages.
     assert_eq!(world.log_in_with_key(13, 11), Ok(()));
+    assert_eq!(world.unseen(13), [0; 0], "its own IDs are no news");
+    assert_eq!(world.unseen(1), [11, 12, 13]);
+
+    world.revoke(13, 11, false);
+    assert!(world.is_valid(13), "it has revoked its own former ID");
+    world.revoke(1, 11, false);
+    assert!(!world.is_valid(13));
 }
 
 #[test]

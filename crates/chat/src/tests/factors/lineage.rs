@@ -25,7 +25,7 @@ impl World {
         world
     }
 
-    fn revoke(&mut self, by: u8, number: u8, with_descendants: bool) {
+    pub(super) fn revoke(&mut self, by: u8, number: u8, with_descendants: bool) {
         let change = ChangeId(self.id());
         let by = self.session(by);
         let device = device(number);
@@ -37,7 +37,7 @@ impl World {
         numbers(self.state.valid_devices(user(1)).collect())
     }
 
-    fn unseen(&self, by: u8) -> Vec<u8> {
+    pub(super) fn unseen(&self, by: u8) -> Vec<u8> {
         numbers(self.state.unseen_devices(&self.state.device(device(by)).unwrap().row))
     }
 

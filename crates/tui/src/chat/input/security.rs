@@ -11,8 +11,6 @@ use rustchat_wire::message::Security;
 
 const DEVICE_ADVICE: &str =
     "If one of these is not yours, run `rustchat passwd`, which logs out all other devices";
-const RESET_ADVICE: &str = "An administrator removed your second factor. If you did not ask for that, \
-                            report it. /factor sets up a new one";
 
 pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut Vec<Effect>) {
     let before = std::mem::replace(&mut model.security, security);
@@ -46,7 +44,12 @@ pub(super) fn devices(model: &mut Model, effects: &mut Vec<Effect>) {
     };
     let mut lines = Vec::new();
     if security.factor_reset_at_ms.is_some() {
-        lines.push(RESET_ADVICE.to_owned());
+        let since = match security.is_enrolled {
+            true => "Somebody has set up a new one since",
+            false => "/factor sets up a new one",
+        };
+        lines.push(format!("An administrator removed your second factor. {since}"));
+        lines.push("If you did not ask for that, report it".to_owned());
     }
     if !security.new_devices.is_empty() {
         lines.push(DEVICE_ADVICE.to_owned());
