@@ -199,13 +199,14 @@ fn of_user(old: &State, user: &User) -> Vec<String> {
 }
 
 fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
-    let is_revoked = old.ids_with_key_of(&old.device(device.id)?.row).all(|row| row.revoked);
+    let later = &old.device(device.id)?.row;
     let kind = match (&device.token, device.hook()) {
         (_, Some(_)) => "hook",
         (Some(_), None) => "token",
         (None, None) => "device",
     };
-    (is_revoked && !device.revoked).then(|| {
+    let is_revoked = || later.revoked && old.ids_with_key_of(later).all(|row| row.revoked);
+    (!device.revoked && is_revoked()).then(|| {
         format!("{}'s revoked {kind} {} works again", restored.name_of(device.user), device.id)
     })
 }

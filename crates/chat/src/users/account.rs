@@ -32,10 +32,9 @@ impl State {
             return;
         }
         let mut devices = vec![device];
-        if self.supports(Feature::SecondFactor) {
-            devices.extend(
-                Some(self.current_id(device)).filter(|id| ![device, by.device].contains(id)),
-            );
+        let current = self.current_id(device);
+        if self.supports(Feature::SecondFactor) && current != device && current != by.device {
+            devices.push(current);
         }
         if with_descendants {
             devices.extend(self.descendants_for(by.device, device).iter().map(|row| row.id));

@@ -69,7 +69,7 @@ impl State {
     }
 
     /// The devices of a user that are not revoked, in order of their IDs.
-    pub(crate) fn valid_devices(&self, user: UserId) -> impl Iterator<Item = &rows::Device> {
+    pub fn valid_devices(&self, user: UserId) -> impl Iterator<Item = &rows::Device> {
         let ids = self.user_devices.get(&user).into_iter().flat_map(|owned| &owned.valid);
         ids.filter_map(|id| Some(&self.devices.get(id)?.row))
     }

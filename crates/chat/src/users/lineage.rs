@@ -67,8 +67,15 @@ impl State {
     pub fn unseen_devices(&self, own: &Device) -> Vec<&Device> {
         let is_unseen = |row: &&Device| {
             let is_own_token = row.token.is_some() && row.access.added_by == Some(own.id);
-            let is_own_id = row.id == own.id || !own.key.is_empty() && row.key == own.key;
-            !is_own_id && !is_own_token && row.access.announced_at_ms > own.access.told_upto_ms
+            let announced_at_ms = row.access.announced_at_ms;
+            // The key alone proves nothing, because a later login can claim any public key.
+            let is_former_id = !own.key.is_empty()
+                && row.key == own.key
+                && announced_at_ms < own.access.announced_at_ms;
+            row.id != own.id
+                && !is_former_id
+                && !is_own_token
+                && announced_at_ms > own.access.told_upto_ms
         };
         let rows = self.devices_of(own.user).map(|device| &device.row);
         let mut unseen: Vec<_> = rows.filter(is_unseen).collect();

@@ -11,6 +11,7 @@ use rustchat_chat::rows::Device;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{ClientFeatures, DeviceSummary, Reply, Security, is_request_number};
+use std::collections::BTreeSet;
 
 /// Devices that a warning names. It counts the others.
 const NAMED: usize = 5;
@@ -67,7 +68,10 @@ impl Session {
     fn has_left_access(&self, user: UserId) -> bool {
         let now_ms = self.context.clock.now_ms();
         self.context.state.read(|r| {
-            let is_revoked = |row: &Device| r.state.ids_with_key_of(row).all(|it| it.revoked);
+            let keys = r.state.valid_devices(user).map(|row| &row.key);
+            let keys: BTreeSet<_> = keys.filter(|key| !key.is_empty()).collect();
+            // A device that has only changed its ID is not revoked.
+            let is_revoked = |row: &Device| row.revoked && !keys.contains(&row.key);
             r.state.user(user).is_some_and(|it| it.account.operator || it.account.was_operator)
                 && r.state.has_added_to_others(user, is_revoked, now_ms)
         })

@@ -98,3 +98,11 @@ fn the_old_id_also_ends_if_the_new_one_gives_a_code() {
     world.apply(&Command::AddDevice(AddDevice { device_key: vec![11].into(), ..login })).unwrap();
     assert!(!world.is_valid(11) && world.is_valid(12));
 }
+
+#[test]
+fn a_login_that_claims_the_key_of_a_device_is_announced_there() {
+    let mut world = World::with_laptop();
+    let login = world.login_command(12, LoginProof::Code(world.recovery(0)));
+    world.apply(&Command::AddDevice(AddDevice { device_key: vec![11].into(), ..login })).unwrap();
+    assert_eq!(world.unseen(11), [12]);
+}
