@@ -70,6 +70,7 @@ fn request(
         }
         Command::Account(AccountCommand::ChangeFactor(change)) => Some(Fact::Change(Change {
             id: change.change.0,
+            device: change.by.device.0,
             code: change.code.as_ref().map(given_code),
             enrolment: match &change.action {
                 FactorAction::Enrol(new) => Some(enrolment(new)),

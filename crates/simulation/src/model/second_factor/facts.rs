@@ -55,6 +55,7 @@ pub(crate) struct Login {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Change {
     pub id: RequestId,
+    pub device: DeviceId,
     /// A code of the present factor.
     pub code: Option<GivenCode>,
     /// `None` removes the factor.

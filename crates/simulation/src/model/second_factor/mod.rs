@@ -7,7 +7,7 @@ pub(crate) mod totp;
 
 use super::verdict::Verdict;
 use factor::{Factor, expect};
-use facts::{Answer, Change, DeviceId, Fact, GivenCode, Login, RequestId};
+use facts::{Answer, Change, Code, DeviceId, Fact, GivenCode, Login, RequestId};
 use std::collections::{BTreeMap, BTreeSet};
 use totp::Key;
 
@@ -28,6 +28,15 @@ impl Device {
         self.spent.zip(login.code).is_some_and(|((spent_key, spent), given)| {
             (spent_key, spent.code) == (key, given.code)
                 && spent.at_ms.abs_diff(given.at_ms) <= RETRY_MS
+        })
+    }
+
+    /// Whether the device has just used a recovery code, which lets it replace that factor.
+    fn is_recovering(&self, key: Key, now_ms: u64) -> bool {
+        self.spent.is_some_and(|(spent_key, spent)| {
+            spent_key == key
+                && matches!(spent.code, Code::Recovery(_))
+                && spent.at_ms.abs_diff(now_ms) <= RETRY_MS
         })
     }
 }
@@ -146,9 +155,15 @@ impl SecondFactor {
             self.accepted_changes.insert(change.id);
             return expect(change.answer, &[Answer::Accepted]);
         }
+        let is_recovering = |key| {
+            let both = self.devices.get(&change.device).zip(change.enrolment.as_ref());
+            both.is_some_and(|(device, new)| device.is_recovering(key, new.code.at_ms))
+        };
         match &mut self.factor {
-            Some(factor) => factor.spend(change.id, change.code, change.answer)?,
-            None => expect(change.answer, &[Answer::Accepted])?,
+            Some(factor) if !is_recovering(factor.key) => {
+                factor.spend(change.id, change.code, change.answer)?;
+            }
+            _ => expect(change.answer, &[Answer::Accepted])?,
         }
         if change.answer != Answer::Accepted {
             return Ok(());
