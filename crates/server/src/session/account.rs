@@ -243,6 +243,12 @@ impl Session {
             if result.is_ok() {
                 self.warn_after_change(&change.command);
             }
+            let result = match (&change.command, result) {
+                // The old password was right when it was checked. An earlier copy of this request
+                // may have changed it since, which the client's next attempt finds out.
+                (Command::SetPassword(_), Err(Refusal::BadCredentials)) => Err(Refusal::Overloaded),
+                _ => result,
+            };
             let answer = change.link.map_or(Reply::Done { request }, Reply::DeviceLink);
             self.settle(request, result.map(|()| answer));
         }

@@ -7,6 +7,7 @@ mod hostile;
 mod irc;
 mod login;
 mod pairing;
+mod password_change;
 mod password_link;
 mod presence;
 mod push;
