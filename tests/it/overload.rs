@@ -14,16 +14,17 @@ use std::time::{Duration, Instant};
 
 /// A connection from each source that holds a slot and does not log in. The first is the oldest.
 /// Only the welcome shows that it has a slot: until then, it may be in the kernel's queue or the
-/// server's, and a later connection can overtake it.
+/// server's, and a later connection can overtake it. Slots expire after `LOGIN_STEP_TIME`.
 fn take_slots(sources: impl Iterator<Item = Ipv4Addr>, address: SocketAddr) -> Vec<Raw> {
+    let expiry = Instant::now() + limits::LOGIN_STEP_TIME;
     let mut greeting = sources.map(|source| {
         let mut raw = Raw::open_from(source, address, DeviceId([2; 16]));
         raw.hello(true);
         raw
     });
     let welcomed = |mut raw: Raw| {
-        let told = raw.receive();
-        assert!(matches!(told, Reply::Welcome(_)), "{told:?}");
+        let told = raw.try_receive();
+        assert!(matches!(told, Ok(Reply::Welcome(_))) || Instant::now() >= expiry, "{told:?}");
         raw
     };
     let oldest = greeting.next().map(welcomed);
@@ -55,11 +56,24 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     let addresses = limits::PENDING_LOGINS / limits::PENDING_LOGINS_PER_ADDRESS;
     let sources = (0..addresses).map(|n| cluster.elsewhere(u8::try_from(n).unwrap()));
     let sources = sources.flat_map(|source| repeat_n(source, limits::PENDING_LOGINS_PER_ADDRESS));
-    let mut strangers = take_slots(sources, address);
     let me = rustchat_chat::command::Target::User(alice.user);
-    alice.say(me, 1, &["while it is full"]);
-    alice.ack(1);
-    let mut bob = Raw::connect(address, device);
+    let mut number = 0;
+    // On a busy machine, the strangers' time to log in can run out first, which frees their slots.
+    let (mut strangers, mut bob) = wait_until(Duration::from_secs(120), "it stays full", || {
+        let began = Instant::now();
+        let mut strangers = take_slots(sources.clone(), address);
+        number += 1;
+        alice.say(me, number, &["while it is full"]);
+        alice.ack(number);
+        let bob = Raw::connect(address, device);
+        if began.elapsed() < limits::LOGIN_STEP_TIME {
+            return Some((strangers, bob));
+        }
+        // The next round needs every slot, and only the server's close shows that one is free.
+        strangers.push(bob);
+        strangers.iter_mut().for_each(|raw| while raw.try_receive().is_ok() {});
+        None
+    });
     bob.register("bob", "a password of bob");
     assert_evicted(&mut strangers[0]);
     let after = cluster.leader();
