@@ -1,7 +1,7 @@
 // Proves to a server who the user is, and stores the device that results.
 
 import { concat, hex, randomId, toUtf8, userKey } from "../protocol/bytes.js";
-import { Code, Refusal, hasCode } from "../protocol/codes.js";
+import { Code, Feature, Refusal, hasCode } from "../protocol/codes.js";
 import { preparedPassword } from "../text/password.js";
 import { held } from "./outbox.js";
 import { isUnchanged } from "./servers.js";
@@ -84,7 +84,7 @@ export async function logIn(device, credentials, welcome, ask) {
   const key = device.keys?.publicKey;
   const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
   const { mayReplace, keepsCopy = false, listener, ...proof } = credentials;
-  if (proof.kind === "password")
+  if (proof.kind === "password" && welcome.features & Feature.SECOND_FACTOR)
     proof.factor = { ...proof.factor, signature: await sign(device, welcome) };
   const { user, name, token } = await prove(proof, deviceKey, ask).catch((error) => {
     if (hasCode(error, Code.CODE_NEEDED)) listener?.onNeeded();
