@@ -55,6 +55,10 @@ pub(super) fn facts(applied: &AppliedEntry<'_>, person: People<'_>) -> Facts {
         match write {
             Write::Device(row) if row.revoked => facts.changes.push(Change::Revoke(row.id.0)),
             Write::Device(row) => {
+                if let Some(old) = applied.state.former_id(row) {
+                    // It must precede the revocation of the old ID.
+                    facts.changes.insert(0, Change::Replace { old: old.0, new: row.id.0 });
+                }
                 if let Some(token) = row.token.as_deref().filter(|token| token.calls.urgent) {
                     facts.hooks.insert(row.id.0, audience(token, person));
                     facts.alerts.insert(row.id.0, covers(token));

@@ -64,6 +64,11 @@ pub(crate) enum Change {
         with_text: bool,
     },
     Revoke(Device),
+    /// After a restore, a device has taken a new ID. Its subscription must continue.
+    Replace {
+        old: Device,
+        new: Device,
+    },
     Unsubscribe(Device),
     Test(Device),
     Pause(bool),

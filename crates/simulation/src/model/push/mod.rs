@@ -175,6 +175,7 @@ impl Push {
                 self.paused = None;
                 self.resumed.push(index);
             }
+            Change::Replace { old, new } => self.of(old).for_each(|it| it.device = new),
             Change::Revoke(device) => {
                 self.roster.hooks.remove(&device);
                 self.change(index, Change::Unsubscribe(device));
