@@ -280,7 +280,7 @@ impl Refusal {
         (
             Self::WrongCode,
             64,
-            "wrong code: check it and your phone's clock, or use a recovery code",
+            "wrong code: check it and your phone's clock, or try an unused recovery code",
         ),
         (Self::CodeUsed, 65, "this code was already used: wait for the next one"),
         (Self::CodeDelayed, 66, "too many wrong codes: try again later, or use a recovery code"),

@@ -96,7 +96,8 @@ impl Session {
             }
             (Refusal::WrongCode, Some(wait)) => {
                 format!(
-                    "wrong code: check your phone's clock and wait {wait}, or use a recovery code"
+                    "wrong code: check your phone's clock and wait {wait}, or try an unused \
+                     recovery code"
                 )
             }
             _ => refusal.to_string(),
