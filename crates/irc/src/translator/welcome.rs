@@ -11,6 +11,7 @@ use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::messages::send_numbers::password_devices;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_wire::message::{Cursor, Request};
 use std::ops::Bound;
@@ -18,6 +19,8 @@ use std::ops::Bound;
 /// Maximum number of tokens in one `RPL_ISUPPORT`.
 const TOKENS_PER_LINE: usize = 13;
 const SUPPORTED: &str = "are supported by this server";
+/// For this long after a restore or a recovery, each login is told of it: a weekend and a day.
+const RESTORE_NOTICE_MS: u64 = 3 * 24 * 60 * 60 * 1000;
 
 impl Translator {
     pub(super) fn welcome(&mut self, view: View<'_>) {
@@ -31,6 +34,7 @@ impl Translator {
         self.withdraw_push(view.state);
         self.isupport(view);
         self.motd();
+        self.warn_of_restore(view);
         // Clients assume that a new connection is not away.
         if self.identity(view.state, self.user).away().is_some() {
             self.out.reply(self.away_reply(true));
@@ -43,6 +47,18 @@ impl Translator {
         self.limit_replay(view.state, &mut have);
         self.send(Request::Resume { cursor, have: have.into_iter().collect() });
         self.subscribe();
+    }
+
+    /// An IRC client keeps showing lost messages as sent, and cannot notice the restore itself.
+    fn warn_of_restore(&mut self, view: View<'_>) {
+        let began_ms = view.state.meta().began_ms;
+        if began_ms > 0 && view.now_ms.saturating_sub(began_ms) < RESTORE_NOTICE_MS {
+            self.notice(&format!(
+                "the cluster was restored to an earlier state at {}: messages that were sent \
+                 before then may be lost",
+                rfc3339(began_ms)
+            ));
+        }
     }
 
     /// The seqs after which the client's messages begin.
