@@ -1,7 +1,7 @@
 //! The first login of `rustchat chat` on a machine: asks for the name and the password, offers to
 //! register a new name, and remembers the user.
 
-use super::account::{log_in_once, login_failure, try_log_in};
+use super::account::{AccountClient, log_in_once, login_failure, try_log_in};
 use super::connect::{LAST_USER, ask_password, last_user, password_command};
 use super::second_factor::SecondFactor;
 use rustchat_chat::limits;
@@ -13,7 +13,7 @@ use rustchat_cli_core::console::prompt::{ask_again, ask_line, confirm};
 use rustchat_cli_core::outcome::{Failure, Kind};
 use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::device::{Device, LocalDevice};
-use rustchat_client_core::{Client, ClientConfig, ClientError, LoginFactor};
+use rustchat_client_core::{ClientConfig, ClientError, LoginFactor};
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
@@ -194,7 +194,7 @@ async fn attempt(config: &ClientConfig, factor: LoginFactor) -> Result<Login, Cl
 
 /// Logs spare devices in, and closes them and `first`. A device serves one process at a time, and
 /// only the password can add one.
-async fn add_spares(config: &ClientConfig, first: Client, factor: LoginFactor) {
+async fn add_spares(config: &ClientConfig, first: AccountClient, factor: LoginFactor) {
     let mut clients = vec![first];
     let mut spare = config.clone();
     spare.account.register = false;

@@ -16,6 +16,7 @@ mod revocation;
 
 use super::connect::ask_password;
 use super::login_notice::LoginNotice;
+use super::queued_before::QueuedBefore;
 use super::second_factor::SecondFactor;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::push::PagingWarning;
@@ -28,11 +29,39 @@ use rustchat_client_core::{
 };
 use rustchat_wire::invitation::INVALID_LINK;
 use rustchat_wire::message::Security;
+use std::ops::Deref;
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// Time limit for a login.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A logged-in client. It also sends the messages that earlier runs have queued, and reports those
+/// that were rejected when it is dropped.
+pub(super) struct AccountClient {
+    client: Client,
+    queued_before: QueuedBefore,
+}
+
+impl AccountClient {
+    pub(super) async fn close(self) {
+        self.client.clone().close().await;
+    }
+}
+
+impl Deref for AccountClient {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
+}
+
+impl Drop for AccountClient {
+    fn drop(&mut self) {
+        self.queued_before.warn_of_failed(&self.client);
+    }
+}
 
 /// The user's devices that have a push subscription. Servers before 0.4.0 report none.
 async fn subscribed(client: &Client) -> Vec<DeviceId> {
@@ -68,7 +97,7 @@ async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientErr
 
 /// Logs in, and asks for the password and a code if they are needed. Messages that arrive are left
 /// unread.
-async fn log_in(config: ClientConfig, args: &ConnectArgs) -> Result<Client, Failure> {
+async fn log_in(config: ClientConfig, args: &ConnectArgs) -> Result<AccountClient, Failure> {
     let mut factor = SecondFactor::new(args, &config.account.name);
     log_in_with(config, args, &mut factor).await
 }
@@ -78,7 +107,7 @@ async fn log_in_with(
     mut config: ClientConfig,
     args: &ConnectArgs,
     factor: &mut SecondFactor,
-) -> Result<Client, Failure> {
+) -> Result<AccountClient, Failure> {
     config.account.register = false;
     log_in_or_register(config, args, factor).await
 }
@@ -88,7 +117,7 @@ async fn log_in_or_register(
     mut config: ClientConfig,
     args: &ConnectArgs,
     factor: &mut SecondFactor,
-) -> Result<Client, Failure> {
+) -> Result<AccountClient, Failure> {
     loop {
         match factor.log_in(async |input| log_in_once(config.clone(), input).await).await? {
             Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
@@ -116,7 +145,7 @@ pub(super) fn login_failure(error: ClientError, config: &ClientConfig) -> Failur
 pub(super) async fn log_in_once(
     config: ClientConfig,
     factor: LoginFactor,
-) -> Result<Client, ClientError> {
+) -> Result<AccountClient, ClientError> {
     timeout(LOGIN_TIMEOUT, try_log_in(config, factor)).await.unwrap_or(Err(ClientError::Timeout))
 }
 
@@ -124,9 +153,10 @@ pub(super) async fn log_in_once(
 pub(super) async fn try_log_in(
     config: ClientConfig,
     factor: LoginFactor,
-) -> Result<Client, ClientError> {
+) -> Result<AccountClient, ClientError> {
     let options = StartOptions::new().device_name(rustchat_net::dns::host_name()).factor(factor);
     let (client, mut events) = Client::start_with(config, &options)?;
+    let client = AccountClient { queued_before: QueuedBefore::of(&client), client };
     client.mark_by_hand();
     let mut notice = LoginNotice::default();
     while let Some(event) = events.recv().await {
