@@ -94,6 +94,7 @@ mod python;
 mod reads;
 mod recover;
 mod released;
+mod restored_readers;
 mod retention;
 mod room_deletion;
 mod rooms;

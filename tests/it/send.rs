@@ -285,3 +285,38 @@ fn the_next_run_says_if_a_queued_message_cannot_be_sent() {
     let later = ends(&alice.run(&["--send", "alice"], &["later"]), 0);
     assert!(!later.contains("earlier run"), "{later}");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_account_command_says_if_a_queued_message_cannot_be_sent() {
+    let mut cluster = Cluster::start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    alice.register();
+    cluster.kill(1);
+    given_up(&alice.run(&["--send", "bob", "--json", "--within", "1s"], &["queued"]));
+    cluster.up(1);
+    cluster.leader();
+    // A run may end before the answer, and then leaves the message to the next one.
+    let alice = alice.known();
+    wait_until(SOON, "a run reports it", || {
+        ends(&alice.command("devices", &[]), 0).contains("earlier run were not sent").then_some(())
+    });
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_reader_of_everything_is_warned_if_its_output_file_is_new() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    bob.register();
+    let is_warned = |name: &str| {
+        alice.send("bob", &["one more"]);
+        let file = std::fs::File::create(cluster.home().join(name)).unwrap();
+        let output = bob.chat(&["--tail", "--all", "--count", "1"]).stdout(file).output().unwrap();
+        ends(&output, 0).contains("this output is new")
+    };
+    assert_eq!(["monday", "monday", "tuesday"].map(is_warned), [false, false, true]);
+}

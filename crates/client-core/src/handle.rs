@@ -246,6 +246,16 @@ impl Client {
         forgotten.map_err(|why| ClientError::State(format!("cannot write {why}")))
     }
 
+    /// Moves a conversation's saved position back to `seq`, if it is further.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn rewind_position(&self, id: ConversationId, seq: Seq) -> Result<(), ClientError> {
+        let mut device = self.shared.device();
+        device.positions.entry(id).and_modify(|saved| *saved = seq.min(*saved)).or_insert(seq);
+        device.write_positions().map_err(|why| ClientError::State(format!("cannot write {why}")))
+    }
+
     /// Send number of the newest message of this device; 0 before the first.
     pub fn last_number(&self) -> u64 {
         self.shared.queue().outbox().last()

@@ -97,7 +97,7 @@ fn is_own(args: &ConnectArgs, settings: &ChatSettings) -> bool {
 }
 
 /// Splits `alice`, `@alice` or `alice@west` into name and cluster.
-fn user(text: &str) -> Result<(String, Option<String>), String> {
+pub(super) fn user(text: &str) -> Result<(String, Option<String>), String> {
     let wrong = |why: &str| format!("{text:?}: {why}");
     let bare = text.strip_prefix('@').unwrap_or(text);
     let (name, home) = match bare.split_once('@') {

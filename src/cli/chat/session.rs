@@ -6,12 +6,13 @@ use super::connect::{ask_password, ask_which, client_config};
 use super::first_login;
 use super::login_notice::LoginNotice;
 use super::queued_before::QueuedBefore;
+use super::reader::Reader;
 use super::second_factor::SecondFactor;
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Kind as ConversationKind;
-use rustchat_cli_core::console::output::{file, warn};
+use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::console::signals::Signals;
 use rustchat_cli_core::outcome::{Failure, Kind, Outcome};
 use rustchat_cli_core::shared_args::ConnectArgs;
@@ -281,10 +282,9 @@ impl ScriptClient {
         files
     }
 
-    /// The answer may come after many messages, which are kept for [`ScriptClient::next`].
     async fn file_of(&mut self, message: MessageId) -> Result<Option<FileObject>, Failure> {
         let client = self.client.clone();
-        let mut asking = pin!(async {
+        let asking = async {
             loop {
                 match client.file_info(message).await {
                     // A message is printed only once, so it waits for a server.
@@ -293,10 +293,20 @@ impl ScriptClient {
                     answer => return answer,
                 }
             }
-        });
+        };
+        Ok(self.deferring_events(asking).await??.as_ref().map(FileObject::of))
+    }
+
+    /// Waits for an answer. It may come after many messages, which are kept for
+    /// [`ScriptClient::next`].
+    pub(super) async fn deferring_events<T>(
+        &mut self,
+        asking: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
+        let mut asking = pin!(asking);
         while self.deferred_bytes < DEFERRED_BYTES {
             tokio::select! {
-                info = &mut asking => return Ok(info?.as_ref().map(FileObject::of)),
+                answer = &mut asking => return Ok(answer),
                 Some(event) = self.events.recv() => self.defer(event),
             }
         }
@@ -432,13 +442,7 @@ fn options(args: &ChatArgs) -> StartOptions {
         .read_in_outage(only_reads)
         .report_waiting(follows_outbox)
         .report_details(args.urgent);
-    if !args.all {
-        return options;
-    }
-    // Each conversation and each output file has a position of its own.
-    let with = args.tail.as_ref().and_then(Option::as_deref).unwrap_or_default();
-    let file = file().map(|file| file.display().to_string()).unwrap_or_default();
-    options.own_position(format!("tail {with} {file}"))
+    if args.all { options.own_position(Reader::of(args).name()) } else { options }
 }
 
 /// Reports that the cluster was restored to an earlier state.

@@ -4,7 +4,9 @@
 use super::args::ChatArgs;
 use super::pipe;
 use super::print::describe_and_print;
+use super::reader::Reader;
 use super::recipient::{full_name, join};
+use super::restored::Restored;
 use super::session::{self, ScriptClient};
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::messages::{BodyKind, Run};
@@ -47,6 +49,9 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         return Err(Failure::usage(
             "--pipe needs a recipient: name one with --tail, or use --json",
         ));
+    }
+    if args.all {
+        Reader::of(args).warn_if_output_is_new(args);
     }
     let mut signals = Signals::new()?;
     let mut time_is_up = pin!(session::time_is_up(args.within));
@@ -219,36 +224,41 @@ async fn print_all(
     printing: &mut PendingOutput,
 ) -> Outcome {
     let mut selection = Selection { name, ..Selection::default() };
-    let mut before = PrintedBeforeRestore::default();
+    let mut restored = Restored::default();
     let mut remaining = args.count.unwrap_or(u64::MAX);
     while remaining > 0 {
-        let mut event = Some(session.next().await?);
+        let mut event = Some(restored.next(session).await?);
         let mut printed = BTreeMap::new();
         let mut text = Vec::new();
         let mut events_left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
                 ClientEvent::Restored { began_ms, positions, .. } => {
-                    before = PrintedBeforeRestore::new(
-                        began_ms,
-                        positions,
-                        &std::mem::take(&mut printed),
-                    );
+                    restored = Restored::new(began_ms, positions, &std::mem::take(&mut printed));
                     selection.id = None;
                     session.client.reset_positions()?;
+                    if args.all {
+                        restored.rewind(session).await?;
+                    }
                 }
-                ClientEvent::Conversation(info) => selection.learn(session, &info),
+                ClientEvent::Conversation(info) => {
+                    selection.learn(session, &info);
+                    if selection.takes(info.id) {
+                        restored.fetch_read(&info, session.me);
+                    }
+                }
                 ClientEvent::Messages(run) if selection.takes(run.conversation) => {
                     let conversation = run.conversation;
                     let mut last = run.last_seq();
                     // A bot that read its own messages could answer them forever.
                     let is_hidden = args.pipe && run.sender == session.me;
-                    if !is_hidden && let Some(mut run) = before.new_in(run) {
+                    if !is_hidden && let Some(mut run) = restored.unprinted(run) {
                         remaining -= limit(&mut run, remaining);
                         last = run.last_seq();
                         describe_and_print(&mut text, session, &run, args.json).await?;
                     }
-                    printed.insert(conversation, last);
+                    let position: &mut Seq = printed.entry(conversation).or_default();
+                    *position = last.max(*position);
                 }
                 _ => {}
             }
@@ -258,7 +268,7 @@ async fn print_all(
                 && text.len() < BATCH_BYTES
                 && selection.left.is_none()
             {
-                event = session.try_next()?;
+                event = restored.try_next(session)?;
             }
         }
         printing.begin(text, printed);
@@ -327,41 +337,6 @@ impl PendingOutput {
             client.mark(id, seq, if self.leaves_unread { Seq::ZERO } else { seq });
         }
         Ok(true)
-    }
-}
-
-/// The messages printed before the cluster was restored to an earlier state. Those that survived
-/// arrive again with the same sequence numbers, and are not printed twice.
-#[derive(Default)]
-struct PrintedBeforeRestore {
-    began_ms: u64,
-    positions: BTreeMap<ConversationId, Seq>,
-}
-
-impl PrintedBeforeRestore {
-    fn new(
-        began_ms: u64,
-        mut positions: BTreeMap<ConversationId, Seq>,
-        printed: &BTreeMap<ConversationId, Seq>,
-    ) -> Self {
-        for (id, seq) in printed {
-            let position = positions.entry(*id).or_default();
-            *position = (*position).max(*seq);
-        }
-        Self { began_ms, positions }
-    }
-
-    /// The part of a run that was not printed yet, if any.
-    fn new_in(&self, mut run: Run) -> Option<Run> {
-        let printed_upto = self.positions.get(&run.conversation).copied().unwrap_or_default();
-        if run.at_ms >= self.began_ms || printed_upto < run.first_seq {
-            return Some(run);
-        }
-        let repeated = printed_upto.next().since(run.first_seq).min(run.count());
-        run.bodies.drain(..usize::try_from(repeated).unwrap_or(usize::MAX));
-        run.first_seq += repeated;
-        run.first_number += repeated;
-        (!run.bodies.is_empty()).then_some(run)
     }
 }
 

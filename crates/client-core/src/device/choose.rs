@@ -125,6 +125,13 @@ impl Device {
         list(&state.join(user).join("devices")).map_err(|why| ClientError::State(why.to_string()))
     }
 
+    /// The readers that have a device of `user` below `state`. Takes no device.
+    pub fn readers(state: &Path, user: &str) -> Vec<String> {
+        let devices = state.join(user).join("devices");
+        let reader = |n: u32| fs::read_to_string(devices.join(n.to_string()).join(READER)).ok();
+        numbers(&devices).unwrap_or_default().into_iter().filter_map(reader).collect()
+    }
+
     /// Leaves a cluster: from now on its free devices are used only if its ID is named.
     ///
     /// # Errors

@@ -1,0 +1,85 @@
+//! After a restore, new messages get the numbers of lost ones. Readers miss none of them.
+
+use crate::harness::{Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts};
+use crate::irc::{self, add_token, socket::Irc};
+use std::time::Duration;
+
+const SOON: Duration = Duration::from_secs(30);
+
+over_every_store! {
+    #[ignore = "slow: tests/all"]
+    a_logger_prints_what_another_device_has_read_since_a_restore,
+}
+
+#[track_caller]
+fn log(logger: &Person, count: usize) -> Vec<String> {
+    let output = logger.run(&["--tail", "--all", "--json", "--count", &count.to_string()], &[]);
+    ends(&output, 0);
+    texts(&output).0.lines().map(|line| PrintedMessage::read(line).text).collect()
+}
+
+fn a_logger_prints_what_another_device_has_read_since_a_restore(stores: Stores) {
+    let mut cluster = stores.setup().start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    let desk = cluster.person("bob");
+    let logger = cluster.person("bob").elsewhere("logger");
+    // This one must take a new ID, because the restore loses a message of its own.
+    let bot = cluster.person("bob").elsewhere("bot");
+    desk.register();
+    bot.register();
+    alice.send("bob", &["kept"]);
+    let unread = ["--tail", "--all", "--leave-unread", "--count", "1"];
+    ends(&bot.run(&unread, &[]), 0);
+    assert_eq!(log(&logger, 1), ["kept"]);
+    let file = cluster.home().join("cluster.backup");
+    cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
+    // More than one page of history.
+    let lost = ["lost"; 600];
+    alice.send("bob", &lost);
+    assert_eq!(log(&logger, lost.len()), lost);
+    assert_eq!(log(&bot, lost.len()), lost);
+    bot.send("alice", &["lost, too"]);
+    cluster.kill(1);
+    assert!(cluster.node(1).restore(&file, &["--successor", "--move-aside"]).status.success());
+    cluster.up(1);
+    cluster.healthy();
+
+    let read: Vec<_> = (0..700).map(|number| format!("read {number}")).collect();
+    alice.send("bob", &read.iter().map(String::as_str).collect::<Vec<_>>());
+    let tail = desk.tail();
+    tail.wait_for(read.len(), SOON);
+    tail.end();
+    alice.send("bob", &["unread"]);
+    let all = [&read[..], &["unread".to_owned()]].concat();
+    assert_eq!(log(&bot, all.len()), all);
+    // The first run ends among the reused numbers.
+    assert_eq!(log(&logger, 2), all[..2]);
+    assert_eq!(log(&logger, all.len() - 2), all[2..]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_irc_client_is_told_of_a_restore() {
+    let mut cluster = Cluster::of(1);
+    let address = format!("{}:6667", cluster.host(1));
+    cluster.node(1).option("--irc", &address);
+    cluster.up(1);
+    cluster.healthy();
+    let alice = cluster.person("alice");
+    alice.register();
+    let token = add_token(&alice.known(), &["phone"]);
+    let file = cluster.home().join("cluster.backup");
+    cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
+    let is_told = |cluster: &Cluster| {
+        let mut client = Irc::log_in(irc::address(cluster, 1), "alice", &token, "");
+        client.send("PING :end");
+        client.until(":end").concat().contains("restored to an earlier state")
+    };
+    assert!(!is_told(&cluster));
+    cluster.kill(1);
+    assert!(cluster.node(1).restore(&file, &["--successor", "--move-aside"]).status.success());
+    cluster.up(1);
+    cluster.healthy();
+    assert!(is_told(&cluster));
+}
