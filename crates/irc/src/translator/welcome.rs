@@ -19,7 +19,7 @@ use std::ops::Bound;
 /// Maximum number of tokens in one `RPL_ISUPPORT`.
 const TOKENS_PER_LINE: usize = 13;
 const SUPPORTED: &str = "are supported by this server";
-/// For this long after a restore or a recovery, each login is told of it: a weekend and a day.
+/// How long after a restore or a recovery each login gets a notice: a weekend and a day.
 const RESTORE_NOTICE_MS: u64 = 3 * 24 * 60 * 60 * 1000;
 
 impl Translator {

@@ -83,8 +83,8 @@ async fn enrol(
     let replaces = client.security().await?.is_enrolled;
     if replaces {
         warn(
-            "this replaces your second factor and your recovery codes. Keep the old ones until the \
-             end: it may need one last code",
+            "this replaces your second factor and your recovery codes. Keep the old ones until \
+             setup finishes: you may need one more code",
         );
     }
     let mut enrolment = Enrolment::begin(client.new_factor().await?, reader)?;
