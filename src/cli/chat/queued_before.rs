@@ -5,6 +5,7 @@ use rustchat_client_core::{Client, LocalId, WaitingState};
 use std::collections::BTreeSet;
 
 /// The texts that were in the outbox at the start, and had not failed. Files have their own report.
+#[derive(Default)]
 pub(super) struct QueuedBefore(BTreeSet<LocalId>);
 
 impl QueuedBefore {

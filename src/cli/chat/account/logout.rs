@@ -32,8 +32,9 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
         }
         match log_in_once(config.clone(), LoginFactor::default()).await {
             Ok(client) => {
+                let client = client.discarding_queued();
                 let device = client.device();
-                revoke_device(client.clone(), device).await?;
+                revoke_device(client, device).await?;
             }
             // The device was revoked already, so its token is gone.
             Err(ClientError::PasswordNeeded) => {}

@@ -47,6 +47,12 @@ impl AccountClient {
     pub(super) async fn close(self) {
         self.client.clone().close().await;
     }
+
+    /// For a command that discards the queued messages, and so need not report them.
+    fn discarding_queued(mut self) -> Client {
+        self.queued_before = QueuedBefore::default();
+        self.client.clone()
+    }
 }
 
 impl Deref for AccountClient {
