@@ -27,7 +27,7 @@ pub fn linked(stores: Stores) -> (Cluster, Cluster) {
 }
 
 /// The administrator of `one` trusts the `other` cluster.
-fn trust(one: &Cluster, other: &Cluster) {
+pub fn trust(one: &Cluster, other: &Cluster) {
     one.trusts(other.address(other.leader().node_id), &other.fingerprint());
 }
 
@@ -114,14 +114,14 @@ fn both_clusters_resume_after_a_power_loss(stores: Stores) {
     east.same_state();
 }
 
-fn back_up(cluster: &Cluster, name: &str) -> String {
+pub fn back_up(cluster: &Cluster, name: &str) -> String {
     let backup = cluster.home().join(name).display().to_string();
     cluster.done(&["backup", "create", "--out", &backup]);
     backup
 }
 
 /// The only server of a cluster loses its disk, and starts again from a backup.
-fn restore(cluster: &mut Cluster, backup: &str) {
+pub fn restore(cluster: &mut Cluster, backup: &str) {
     cluster.kill(1);
     std::fs::remove_dir_all(&cluster.node(1).data).unwrap();
     ends(&cluster.node(1).restore(backup, &["--successor"]), 0);

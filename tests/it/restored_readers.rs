@@ -1,8 +1,11 @@
 //! After a restore, new messages get the numbers of lost ones. Readers miss none of them.
 
-use crate::harness::{Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts};
+use crate::harness::{
+    Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts, wait_until,
+};
 use crate::irc::{self, add_token, socket::Irc};
-use std::time::Duration;
+use crate::links::{back_up, restore, trust};
+use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_secs(30);
 
@@ -53,9 +56,60 @@ fn a_logger_prints_what_another_device_has_read_since_a_restore(stores: Stores) 
     alice.send("bob", &["unread"]);
     let all = [&read[..], &["unread".to_owned()]].concat();
     assert_eq!(log(&bot, all.len()), all);
+    // Another command takes the logger's device first, and learns of the restore.
+    ends(&logger.command("devices", &[]), 0);
     // The first run ends among the reused numbers.
     assert_eq!(log(&logger, 2), all[..2]);
     assert_eq!(log(&logger, all.len() - 2), all[2..]);
+}
+
+/// The other cluster delivers messages with times from before the restore: those that were lost,
+/// and those that were written during the outage.
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_logger_prints_new_messages_among_old_ones_of_a_federated_cluster() {
+    let mut west = Cluster::setup().named("west").start(1);
+    let east = Cluster::setup().named("east").start(1);
+    west.leader();
+    east.leader();
+    trust(&west, &east);
+    trust(&east, &west);
+    let desk = west.person("alice");
+    let logger = west.person("alice").elsewhere("logger");
+    let bob = east.person("bob");
+    let carol = east.person("carol");
+    desk.register();
+    bob.send("alice@west", &["kept"]);
+    carol.send("alice@west", &["kept"]);
+    assert_eq!(log(&logger, 2), ["kept"; 2]);
+    let backup = back_up(&west, "west.backup");
+    let lost = ["lost"; 100];
+    bob.send("alice@west", &lost);
+    desk.send("bob@east", &["lost for good"]);
+    desk.send("carol@east", &["lost for good"]);
+    log(&logger, lost.len() + 2);
+    let printed_at = Instant::now();
+    west.kill(1);
+    wait_until(SOON, "the outage outlasts the allowance for clock skew", || {
+        (printed_at.elapsed() > Duration::from_secs(1)).then_some(())
+    });
+    carol.send("alice@west", &["during the outage"]);
+    restore(&mut west, &backup);
+
+    desk.send("bob@east", &["new"]);
+    east.done(&["link", "trust", "west", "--fingerprint", &west.fingerprint()]);
+    let tail = desk.tail();
+    wait_until(SOON, "the desk reads what the east delivers", || {
+        tail.messages().iter().any(|message| message.text == "during the outage").then_some(())
+    });
+    tail.end();
+    let tail = logger.tail_with(&["--all"]);
+    wait_until(SOON, "the logger prints both new messages", || {
+        let mut texts: Vec<_> = tail.messages().into_iter().map(|message| message.text).collect();
+        texts.retain(|text| text != "lost");
+        texts.sort();
+        (texts == ["during the outage", "new"]).then_some(())
+    });
 }
 
 #[test]

@@ -306,7 +306,7 @@ fn an_account_command_says_if_a_queued_message_cannot_be_sent() {
 
 #[test]
 #[ignore = "slow: tests/all"]
-fn a_reader_of_everything_is_warned_if_its_output_file_is_new() {
+fn tail_all_warns_if_its_output_file_is_new() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");

@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! <state>/<user>/known.json         the cluster used last, and its servers
-//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  outbox.journal  have.json  recent  reader  files/
+//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  outbox.journal  have.json  restored.json  recent  reader  files/
 //! ```
 
 mod choose;
@@ -12,11 +12,13 @@ mod files;
 mod home;
 mod identity;
 mod local;
+mod restore;
 
 pub use choose::DeviceSummary;
 pub(super) use files::write_json;
 pub use home::UsedCluster;
 pub use local::LocalDevice;
+pub use restore::PrintedBefore;
 
 use super::inbox::StartPositions;
 use super::key::DeviceKey;
@@ -36,6 +38,8 @@ use std::path::{Path, PathBuf};
 
 /// The file of messages without an outcome.
 const OUTBOX: &str = "outbox";
+/// The file of the positions up to which messages were printed or read.
+const POSITIONS: &str = "have.json";
 /// The file of recent conversations.
 const RECENT: &str = "recent";
 
@@ -61,6 +65,8 @@ pub struct Device {
     start: Option<BTreeMap<ConversationId, Seq>>,
     /// `positions` has changed since it was last saved.
     positions_changed: bool,
+    /// Set if this process has learned of a restore.
+    printed_before: Option<PrintedBefore>,
     /// Positions up to which the user's other devices on this machine have printed messages.
     elsewhere: BTreeMap<ConversationId, Seq>,
     /// Cache of the recent conversations.
@@ -125,6 +131,7 @@ impl Device {
             complete: false,
             start: None,
             positions_changed: false,
+            printed_before: None,
             elsewhere: BTreeMap::new(),
             recent: None,
             binding: ClusterBinding::default(),
@@ -349,7 +356,7 @@ impl Device {
     pub fn write_positions(&mut self) -> io::Result<()> {
         self.positions_changed = false;
         let Some(directory) = &self.directory else { return Ok(()) };
-        files::write_positions(&directory.dir.join("have.json"), &self.positions, self.complete)
+        files::write_positions(&directory.dir.join(POSITIONS), &self.positions, self.complete)
     }
 
     /// Positions at which this device continues, regardless of what the user has read elsewhere.

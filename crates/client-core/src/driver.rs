@@ -508,6 +508,7 @@ impl<E> Driver<E> {
                 Output::SaveCluster(cluster) => self.remember(&cluster)?,
                 Output::WrongCluster => self.selector.failed(),
                 Output::Restored { backup, began_ms } => {
+                    self.shared.device().record_restore(began_ms).map_err(state_failed)?;
                     let positions = self.shared.device().positions.clone();
                     self.events.push(ClientEvent::Restored { backup, began_ms, positions });
                 }

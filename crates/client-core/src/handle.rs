@@ -23,7 +23,7 @@ pub use downloads::Download;
 pub use saved::Saved;
 pub use search::{Search, SearchError};
 
-use super::device::merge;
+use super::device::{PrintedBefore, merge};
 use super::marks::advance;
 use super::requests::{Answer, NewPassword, Question};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
@@ -246,14 +246,23 @@ impl Client {
         forgotten.map_err(|why| ClientError::State(format!("cannot write {why}")))
     }
 
-    /// Moves a conversation's saved position back to `seq`, if it is further.
+    /// What the device had printed when it learned of a restore. For a device with its own
+    /// position, this outlasts the process, until [`Client::rewind_positions`] is called.
+    pub fn printed_before_restore(&self) -> Option<PrintedBefore> {
+        self.shared.device().printed_before()
+    }
+
+    /// Replaces the saved positions by the last printed messages that have survived a restore. The
+    /// next process starts other conversations at their first message.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn rewind_position(&self, id: ConversationId, seq: Seq) -> Result<(), ClientError> {
-        let mut device = self.shared.device();
-        device.positions.entry(id).and_modify(|saved| *saved = seq.min(*saved)).or_insert(seq);
-        device.write_positions().map_err(|why| ClientError::State(format!("cannot write {why}")))
+    pub fn rewind_positions(
+        &self,
+        positions: BTreeMap<ConversationId, Seq>,
+    ) -> Result<(), ClientError> {
+        let saved = self.shared.device().rewind_positions(positions);
+        saved.map_err(|why| ClientError::State(format!("cannot write {why}")))
     }
 
     /// Send number of the newest message of this device; 0 before the first.

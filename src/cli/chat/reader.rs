@@ -5,6 +5,7 @@ use super::args::ChatArgs;
 use super::connect::{own_settings, state_dir, user, user_name};
 use rustchat_cli_core::console::output::{file, warn};
 use rustchat_client_core::device::Device;
+use std::path::Path;
 
 pub(super) struct Reader {
     command: String,
@@ -26,12 +27,16 @@ impl Reader {
 
     /// Warns if the command has a position on this machine, but only for other output files.
     pub(super) fn warn_if_output_is_new(&self, args: &ChatArgs) {
+        // Each terminal has another name, and nobody expects it to continue a log.
+        if !Path::new(&self.file).is_file() {
+            return;
+        }
         let known = known_readers(args).unwrap_or_default();
         if !known.contains(&self.name()) && known.iter().any(|it| it.starts_with(&self.command)) {
             warn(
                 "warning: --all has a position for each output file, and this output is new: it \
-                 begins with the unread messages. If the file name changes between runs, always \
-                 write it through a pipe, as in `| cat >> FILE`",
+                 does not continue where another one stopped. If the file name changes between \
+                 runs, always write through a pipe, as in `| cat >> FILE`",
             );
         }
     }

@@ -225,6 +225,9 @@ async fn print_all(
 ) -> Outcome {
     let mut selection = Selection { name, ..Selection::default() };
     let mut restored = Restored::default();
+    if args.all {
+        restored.rewind(session).await?;
+    }
     let mut remaining = args.count.unwrap_or(u64::MAX);
     while remaining > 0 {
         let mut event = Some(restored.next(session).await?);
@@ -233,12 +236,13 @@ async fn print_all(
         let mut events_left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
-                ClientEvent::Restored { began_ms, positions, .. } => {
-                    restored = Restored::new(began_ms, positions, &std::mem::take(&mut printed));
+                ClientEvent::Restored { began_ms, .. } => {
+                    printed.clear();
                     selection.id = None;
-                    session.client.reset_positions()?;
-                    if args.all {
+                    if args.all && began_ms > 0 {
                         restored.rewind(session).await?;
+                    } else {
+                        restored.restart_at_unread(session)?;
                     }
                 }
                 ClientEvent::Conversation(info) => {

@@ -3,7 +3,7 @@
 use super::files::{self, Durability, private_dir, read, read_json, replace};
 use super::home::ClusterChoice;
 use super::identity::StoredIdentity;
-use super::{Device, DeviceDirectory, OUTBOX, merge, random};
+use super::{Device, DeviceDirectory, OUTBOX, POSITIONS, merge, random};
 use crate::ClientError;
 use crate::outbox::Outbox;
 use rustchat_chat::ids::{ClusterId, DeviceId};
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The file that names the reader of a device.
-const READER: &str = "reader";
+pub(super) const READER: &str = "reader";
 /// How long to wait while another process chooses a device. A suspended process must not block
 /// others.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
@@ -68,7 +68,7 @@ impl Device {
         let Candidate { directory, identity, .. } = candidate;
         let dir = directory.dir.clone();
         let id = identity.as_ref().and_then(|i| DeviceId::parse(&i.device));
-        let (positions, complete) = files::read_positions(&dir.join("have.json"))?;
+        let (positions, complete) = files::read_positions(&dir.join(POSITIONS))?;
         let mut device = Self {
             id: id.unwrap_or_else(random),
             generation: identity.as_ref().and_then(|i| i.generation),
@@ -82,6 +82,7 @@ impl Device {
             complete,
             start: None,
             positions_changed: false,
+            printed_before: None,
             elsewhere: BTreeMap::new(),
             recent: None,
             directory: Some(directory),
@@ -242,7 +243,7 @@ fn take(
             && identity.cluster.is_some()
             && identity.cluster == device.cluster.map(|cluster| cluster.to_string())
             && identity.generation == device.generation
-            && let Ok((positions, _)) = files::read_positions(&other.join("have.json"))
+            && let Ok((positions, _)) = files::read_positions(&other.join(POSITIONS))
         {
             merge(&mut device.elsewhere, &positions);
         }
