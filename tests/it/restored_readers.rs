@@ -55,12 +55,13 @@ fn a_logger_prints_what_another_device_has_read_since_a_restore(stores: Stores) 
     tail.end();
     alice.send("bob", &["unread"]);
     let all = [&read[..], &["unread".to_owned()]].concat();
-    assert_eq!(log(&bot, all.len()), all);
-    // Another command takes the logger's device first, and learns of the restore.
+    // Other commands take the logger's device first, learn of the restore, and move its position.
     ends(&logger.command("devices", &[]), 0);
+    ends(&logger.run(&["--tail", "--leave-unread", "--count", "1"], &[]), 0);
+    assert_eq!(log(&logger, all.len()), all);
     // The first run ends among the reused numbers.
-    assert_eq!(log(&logger, 2), all[..2]);
-    assert_eq!(log(&logger, all.len() - 2), all[2..]);
+    assert_eq!(log(&bot, 2), all[..2]);
+    assert_eq!(log(&bot, all.len() - 2), all[2..]);
 }
 
 /// The other cluster delivers messages with times from before the restore: those that were lost,
@@ -103,13 +104,15 @@ fn a_logger_prints_new_messages_among_old_ones_of_a_federated_cluster() {
         tail.messages().iter().any(|message| message.text == "during the outage").then_some(())
     });
     tail.end();
-    let tail = logger.tail_with(&["--all"]);
-    wait_until(SOON, "the logger prints both new messages", || {
-        let mut texts: Vec<_> = tail.messages().into_iter().map(|message| message.text).collect();
-        texts.retain(|text| text != "lost");
-        texts.sort();
-        (texts == ["during the outage", "new"]).then_some(())
-    });
+    // The lost messages follow a new one, so they cannot be told from new ones.
+    let output = logger.run(&["--tail", "--all", "--json", "--count", "102"], &[]);
+    let warnings = ends(&output, 0);
+    assert!(warnings.contains("conversation carol@east may have changed places"), "{warnings}");
+    let (printed, _) = texts(&output);
+    let mut new: Vec<_> = printed.lines().map(|line| PrintedMessage::read(line).text).collect();
+    new.retain(|text| text != "lost");
+    new.sort();
+    assert_eq!(new, ["during the outage", "new"]);
 }
 
 #[test]

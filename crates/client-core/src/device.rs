@@ -361,6 +361,10 @@ impl Device {
 
     /// Positions at which this device continues, regardless of what the user has read elsewhere.
     pub fn start_positions(&self) -> StartPositions {
+        // Until they are rewound after a restore, the positions may be ahead of what was printed.
+        if self.printed_before().is_some() {
+            return StartPositions::default();
+        }
         StartPositions { at: self.positions.clone(), complete: self.complete }
     }
 

@@ -252,8 +252,8 @@ impl Client {
         self.shared.device().printed_before()
     }
 
-    /// Replaces the saved positions by the last printed messages that have survived a restore. The
-    /// next process starts other conversations at their first message.
+    /// Replaces the saved positions with the last printed messages that have survived a restore.
+    /// The next process starts other conversations at their first message.
     ///
     /// # Errors
     /// The file cannot be written.

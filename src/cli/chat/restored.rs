@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 /// Number of messages that are fetched at a time.
 const PAGE: u64 = 64;
-/// After this many old messages of federated users in a row, all earlier ones count as old.
+/// The search for the last survivor ends after this many old messages of federated users in a row.
 const OLD_IMPORTS: u64 = 4096;
 /// How long to wait for a server that stores the history. After a restore, they start one by one.
 const HISTORY_TIME: Duration = Duration::from_secs(60);
@@ -29,29 +29,40 @@ pub(super) struct Restored {
     before: PrintedBefore,
     /// How far each conversation was printed since the start or the last restore.
     printed: BTreeMap<ConversationId, Seq>,
-    /// Set once the positions are rewound.
-    rewound: Option<Rewound>,
+    is_rewound: bool,
+    /// The conversations whose last survivor is a guess, until the user is warned.
+    guessed: BTreeSet<ConversationId>,
+    warned: BTreeSet<ConversationId>,
     /// The messages that have yet to be fetched.
     fetching: Option<(ConversationId, SeqRange)>,
     page: VecDeque<Run>,
 }
 
-struct Rewound {
-    /// The last printed message that has survived, per conversation.
-    survivors: BTreeMap<ConversationId, Seq>,
-    /// The conversations whose later messages were fetched, or are being fetched.
-    fetched: BTreeSet<ConversationId>,
+/// The last printed message of a conversation that has survived.
+#[derive(Clone, Copy)]
+struct Survivor {
+    seq: Seq,
+    /// It is a federated user's. Their cluster delivers lost messages again, with their old times
+    /// but under other numbers, so some up to here may never have been printed.
+    is_guess: bool,
 }
 
 impl Restored {
     /// Continues after a restore with the unread messages, which the server pushes.
-    pub(super) fn restart_at_unread(&mut self, session: &ScriptClient) -> Result<(), Failure> {
-        self.restart(session.client.printed_before_restore().unwrap_or_default());
+    pub(super) fn restart_at_unread(
+        &mut self,
+        session: &ScriptClient,
+        began_ms: u64,
+        positions: BTreeMap<ConversationId, Seq>,
+    ) -> Result<(), Failure> {
+        let recorded = session.client.printed_before_restore();
+        let saved_ms = recorded.map_or(began_ms, |recorded| recorded.saved_ms.min(began_ms));
+        self.restart(PrintedBefore { positions, began_ms, saved_ms });
         Ok(session.client.reset_positions()?)
     }
 
     fn restart(&mut self, mut before: PrintedBefore) {
-        // The client does not know what was printed after it had learned of the restore.
+        // Add what was printed after the restore was recorded.
         for (id, seq) in &self.printed {
             let position = before.positions.entry(*id).or_default();
             *position = (*position).max(*seq);
@@ -64,64 +75,59 @@ impl Restored {
     pub(super) async fn rewind(&mut self, session: &mut ScriptClient) -> Result<(), Failure> {
         let Some(before) = session.client.printed_before_restore() else { return Ok(()) };
         self.restart(before);
-        let mut survivors = BTreeMap::new();
-        for (&id, &printed) in &self.before.positions {
-            let survivor = self.last_survivor(session, id, printed).await?;
-            survivors.extend(survivor.map(|seq| (id, seq)));
-        }
-        session.client.rewind_positions(survivors.clone())?;
-        self.before.positions.extend(&survivors);
-        self.rewound = Some(Rewound { survivors, fetched: BTreeSet::new() });
-        Ok(())
-    }
-
-    /// The message before the first new one, among those up to `upto`. `None` if the conversation
-    /// has no such messages, or cannot be read.
-    async fn last_survivor(
-        &self,
-        session: &mut ScriptClient,
-        id: ConversationId,
-        mut upto: Seq,
-    ) -> Result<Option<Seq>, Failure> {
-        let mut survivor: Option<Seq> = None;
-        while upto >= Seq::FIRST && survivor.is_none_or(|seq| seq.0 < upto.0 + OLD_IMPORTS) {
-            let earlier = Seq(upto.0.saturating_sub(PAGE));
-            let seqs = SeqRange::new(earlier.next(), upto);
-            let Some(page) = history(session, id, seqs).await? else { return Ok(None) };
-            for run in page.iter().rev() {
-                if !run.is_placeholder() && run.at_ms >= self.before.until_ms {
-                    survivor = Some(run.first_seq - 1);
-                    continue;
-                }
-                survivor.get_or_insert(run.last_seq().min(upto));
-                // Federated clusters deliver lost messages again, with their old times. New
-                // messages may precede those.
-                if run.is_placeholder() || run.sender.cluster == session.me.cluster {
-                    return Ok(survivor);
-                }
-            }
-            upto = earlier;
-        }
-        Ok(survivor)
+        let client = session.client.clone();
+        let federated = session.federated_users();
+        let mut search = Box::pin(survivors(&client, &federated, &self.before));
+        let (survivors, overflow) = match session.deferring_events(&mut search).await {
+            Ok(survivors) => (survivors?, None),
+            // Finish the search anyway, or the next run would fail in the same way.
+            Err(overflow) => (session.ignoring_events(&mut search).await??, Some(overflow)),
+        };
+        drop(search);
+        self.printed = survivors.iter().map(|(id, survivor)| (*id, survivor.seq)).collect();
+        client.rewind_positions(self.printed.clone())?;
+        self.before.positions.clear();
+        self.is_rewound = true;
+        self.guessed.extend(survivors.iter().filter(|(_, it)| it.is_guess).map(|(id, _)| *id));
+        overflow.map_or(Ok(()), Err)
     }
 
     /// Makes the messages that were read on another device the next events. The server pushes only
     /// the unread ones, since it cannot trust the client's position.
-    pub(super) fn fetch_read(&mut self, info: &ConversationInfo, me: UserId) {
-        let Some(Rewound { survivors, fetched }) = &mut self.rewound else { return };
-        let room = info.room.as_ref();
-        if room.is_some_and(|room| !room.role.is_present()) || !fetched.insert(info.id) {
+    pub(super) fn fetch_read(&mut self, session: &ScriptClient, info: &ConversationInfo) {
+        if !self.is_rewound {
             return;
         }
-        let next = survivors.get(&info.id).map(|survivor| survivor.next());
-        let (from, to) = if let Some(room) = room {
-            let last_unpushed = Seq(room.pushed_from.0.saturating_sub(1));
-            (next.unwrap_or(room.since).max(room.visible_from), room.read.max(last_unpushed))
-        } else {
-            let own = info.members.iter().find(|member| member.user == me);
-            (next.unwrap_or_default(), own.map(|own| own.read).unwrap_or_default())
+        if self.guessed.remove(&info.id) {
+            self.warn_of_guess(session, info.id);
+        }
+        let next = self.printed.get(&info.id).map(|printed| printed.next());
+        let (from, to) = match &info.room {
+            Some(room) if room.role.is_present() => (
+                next.unwrap_or(room.since).max(room.visible_from),
+                room.read.max(room.pushed_from.previous()),
+            ),
+            Some(_) => {
+                // If the user joins again, the output begins there.
+                self.printed.remove(&info.id);
+                return;
+            }
+            None => {
+                let own = info.members.iter().find(|member| member.user == session.me);
+                (next.unwrap_or_default(), own.map(|own| own.read).unwrap_or_default())
+            }
         };
         self.fetch(info.id, SeqRange::new(from.max(Seq::FIRST), to));
+    }
+
+    fn warn_of_guess(&mut self, session: &ScriptClient, id: ConversationId) {
+        if self.warned.insert(id) {
+            let name = session.addressee(id, session.me);
+            warn(&format!(
+                "warning: federated messages in the conversation {name} may have changed places in \
+                 the restore. Those that seem to have been printed are left out: check its history"
+            ));
+        }
     }
 
     fn fetch(&mut self, id: ConversationId, seqs: SeqRange) {
@@ -135,9 +141,11 @@ impl Restored {
         while self.page.is_empty()
             && let Some((id, seqs)) = self.fetching
         {
-            let to = seqs.to.min(seqs.from + PAGE - 1);
+            let to = seqs.to.min(seqs.from.saturating_add(PAGE - 1));
+            let client = session.client.clone();
+            let page = history(&client, id, SeqRange::new(seqs.from, to));
             self.fetching = None;
-            if let Some(page) = history(session, id, SeqRange::new(seqs.from, to)).await? {
+            if let Some(page) = session.deferring_events(page).await?? {
                 self.fetch(id, SeqRange::new(to.next(), seqs.to));
                 self.page.extend(page.into_iter().filter(|run| !run.is_placeholder()));
             }
@@ -161,17 +169,21 @@ impl Restored {
     }
 
     /// The part of a run that was not printed yet, if any. It then counts as printed.
-    pub(super) fn unprinted(&mut self, mut run: Run) -> Option<Run> {
+    pub(super) fn unprinted(&mut self, session: &ScriptClient, mut run: Run) -> Option<Run> {
         let id = run.conversation;
-        let is_old = run.at_ms < self.before.until_ms;
-        let before = self.before.positions.get(&id).copied().filter(|_| is_old);
+        let before = self.before.positions.get(&id).copied();
+        let is_federated = before.is_some() && session.sender(&run).contains('@');
+        let before = before.filter(|_| is_old(&run, is_federated, &self.before));
         let printed = self.printed.entry(id).or_default();
         // Fetched messages may also be pushed.
-        let since = self.rewound.is_some().then_some(*printed);
+        let since = self.is_rewound.then_some(*printed);
         *printed = run.last_seq().max(*printed);
         let printed_upto = before.max(since).unwrap_or_default();
         if printed_upto < run.first_seq {
             return Some(run);
+        }
+        if is_federated {
+            self.warn_of_guess(session, id);
         }
         let repeated = printed_upto.next().since(run.first_seq).min(run.count());
         run.bodies.drain(..usize::try_from(repeated).unwrap_or(usize::MAX));
@@ -181,53 +193,85 @@ impl Restored {
     }
 }
 
-/// `None` if the conversation cannot be read.
-async fn history(
-    session: &mut ScriptClient,
-    id: ConversationId,
-    seqs: SeqRange,
-) -> Result<Option<Vec<Run>>, Failure> {
-    let client = session.client.clone();
-    match session.deferring_events(patient_history(&client, id, seqs)).await? {
-        Ok(page) => Ok(Some(page)),
-        Err(ClientError::Refused(
-            Refusal::NoSuchConversation | Refusal::NotMember | Refusal::Banned,
-        )) => Ok(None),
-        Err(ClientError::Refused(why)) => {
-            let name = session.addressee(id, session.me);
-            warn(&format!(
-                "warning: after the restore, messages of the conversation {name} may be missing \
-                 or repeated: {why}"
-            ));
-            Ok(None)
-        }
-        Err(why) => Err(why.into()),
-    }
+/// Whether a run may have been printed before the restore. Federated clusters deliver what was
+/// written during the outage only afterwards, with its old time.
+const fn is_old(run: &Run, is_federated: bool, before: &PrintedBefore) -> bool {
+    run.at_ms < if is_federated { before.saved_ms } else { before.began_ms }
 }
 
-/// Waits for a server however long that takes, and asks for less at a time on a slow connection.
-async fn patient_history(
+/// Leaves out the conversations that have no survivor, or that the user may not read.
+async fn survivors(
+    client: &Client,
+    federated: &BTreeSet<UserId>,
+    before: &PrintedBefore,
+) -> Result<BTreeMap<ConversationId, Survivor>, ClientError> {
+    let mut survivors = BTreeMap::new();
+    for (&id, &printed) in &before.positions {
+        let survivor = last_survivor(client, federated, before, id, printed).await?;
+        survivors.extend(survivor.map(|survivor| (id, survivor)));
+    }
+    Ok(survivors)
+}
+
+/// Searches backwards from `upto` for the last old message that precedes all new ones.
+async fn last_survivor(
+    client: &Client,
+    federated: &BTreeSet<UserId>,
+    before: &PrintedBefore,
+    id: ConversationId,
+    mut upto: Seq,
+) -> Result<Option<Survivor>, ClientError> {
+    let mut survivor: Option<Survivor> = None;
+    while upto >= Seq::FIRST && survivor.is_none_or(|it| it.seq < upto.saturating_add(OLD_IMPORTS))
+    {
+        let earlier = upto.saturating_sub(PAGE);
+        let seqs = SeqRange::new(earlier.next(), upto);
+        let Some(page) = history(client, id, seqs).await? else { return Ok(None) };
+        for run in page.iter().rev() {
+            let is_federated = run.sender_name.contains('@') || federated.contains(&run.sender);
+            if !run.is_placeholder() && !is_old(run, is_federated, before) {
+                survivor = None;
+                continue;
+            }
+            survivor
+                .get_or_insert(Survivor { seq: run.last_seq().min(upto), is_guess: is_federated });
+            // New messages may precede those that a federated cluster has delivered again.
+            if !is_federated {
+                return Ok(survivor);
+            }
+        }
+        upto = earlier;
+    }
+    Ok(survivor)
+}
+
+/// Retries timeouts with smaller pages, and unavailable history for up to [`HISTORY_TIME`]. `None`
+/// if the user may not read the conversation.
+async fn history(
     client: &Client,
     id: ConversationId,
     seqs: SeqRange,
-) -> Result<Vec<Run>, ClientError> {
+) -> Result<Option<Vec<Run>>, ClientError> {
     let deadline = Instant::now() + HISTORY_TIME;
     let mut runs = Vec::new();
-    let mut from = seqs.from;
+    let mut done = seqs.from.previous();
     let mut count = PAGE;
-    while from <= seqs.to {
-        let to = seqs.to.min(from + count - 1);
-        match client.history(id, SeqRange::new(from, to), false).await {
+    while done < seqs.to {
+        let to = seqs.to.min(done.saturating_add(count));
+        match client.history(id, SeqRange::new(done.next(), to), false).await {
             Ok(page) => {
                 runs.extend(page);
-                from = to.next();
+                done = to;
             }
             Err(ClientError::Timeout) => count = count.div_ceil(2),
             Err(ClientError::Refused(Refusal::HistoryUnavailable)) if Instant::now() < deadline => {
                 sleep(RETRY_DELAY).await;
             }
+            Err(ClientError::Refused(
+                Refusal::NoSuchConversation | Refusal::NotMember | Refusal::Banned,
+            )) => return Ok(None),
             Err(why) => return Err(why),
         }
     }
-    Ok(runs)
+    Ok(Some(runs))
 }

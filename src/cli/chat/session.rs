@@ -400,6 +400,16 @@ impl ScriptClient {
         }
     }
 
+    /// The users of other clusters in the conversations that the server has reported so far.
+    pub(super) fn federated_users(&self) -> BTreeSet<UserId> {
+        let deferred = self.deferred.iter().filter_map(|event| match event {
+            ClientEvent::Conversation(info) => Some(info),
+            _ => None,
+        });
+        let members = self.conversations.values().chain(deferred).flat_map(|info| &info.members);
+        members.filter(|member| member.name.contains('@')).map(|member| member.user).collect()
+    }
+
     /// The recipient of messages from `sender`: the other user, or the room.
     pub(super) fn addressee(&self, id: ConversationId, sender: UserId) -> String {
         if let Some(room) = self.room(id) {

@@ -236,19 +236,19 @@ async fn print_all(
         let mut events_left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
-                ClientEvent::Restored { began_ms, .. } => {
+                ClientEvent::Restored { began_ms, positions, .. } => {
                     printed.clear();
                     selection.id = None;
                     if args.all && began_ms > 0 {
                         restored.rewind(session).await?;
                     } else {
-                        restored.restart_at_unread(session)?;
+                        restored.restart_at_unread(session, began_ms, positions)?;
                     }
                 }
                 ClientEvent::Conversation(info) => {
                     selection.learn(session, &info);
                     if selection.takes(info.id) {
-                        restored.fetch_read(&info, session.me);
+                        restored.fetch_read(session, &info);
                     }
                 }
                 ClientEvent::Messages(run) if selection.takes(run.conversation) => {
@@ -256,7 +256,7 @@ async fn print_all(
                     let mut last = run.last_seq();
                     // A bot that read its own messages could answer them forever.
                     let is_hidden = args.pipe && run.sender == session.me;
-                    if !is_hidden && let Some(mut run) = restored.unprinted(run) {
+                    if !is_hidden && let Some(mut run) = restored.unprinted(session, run) {
                         remaining -= limit(&mut run, remaining);
                         last = run.last_seq();
                         describe_and_print(&mut text, session, &run, args.json).await?;

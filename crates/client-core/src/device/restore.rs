@@ -20,43 +20,46 @@ const CLOCK_SKEW: Duration = Duration::from_secs(1);
 pub struct PrintedBefore {
     /// The last printed sequence number, per conversation.
     pub positions: BTreeMap<ConversationId, Seq>,
-    /// No message from this time on was printed, in milliseconds of UNIX time. The time of the
-    /// restore is too late: federated clusters deliver what was written during the outage.
-    pub until_ms: u64,
+    /// Time of the restore, in milliseconds of UNIX time.
+    pub began_ms: u64,
+    /// When the positions were last saved, by this machine's clock. Never after `began_ms`.
+    pub saved_ms: u64,
 }
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
     positions: BTreeMap<u64, Seq>,
-    until_ms: u64,
+    began_ms: u64,
+    saved_ms: u64,
 }
 
 impl Device {
     /// What was printed before the last restore, until [`Self::rewind_positions`] is called.
     pub(crate) fn printed_before(&self) -> Option<PrintedBefore> {
         let stored = || {
-            let Stored { positions, until_ms } =
-                read_json(&self.directory()?.join(FILE)).ok()??;
+            let file = self.directory()?.join(FILE);
+            let Stored { positions, began_ms, saved_ms } = read_json(&file).ok()??;
             let positions = positions.into_iter().map(|(id, seq)| (ConversationId(id), seq));
-            Some(PrintedBefore { positions: positions.collect(), until_ms })
+            Some(PrintedBefore { positions: positions.collect(), began_ms, saved_ms })
         };
         stored().or_else(|| self.printed_before.clone())
     }
 
-    /// Call this before the positions are cleared. Old servers report no time, which is zero.
+    /// Call this before the positions are cleared. `began_ms` is zero for old servers.
     pub(crate) fn record_restore(&mut self, began_ms: u64) -> io::Result<()> {
         if !self.complete || began_ms == 0 {
             return Ok(());
         }
-        let until_ms = self.positions_saved_ms().map_or(began_ms, |saved| saved.min(began_ms));
-        self.printed_before = Some(PrintedBefore { positions: self.positions.clone(), until_ms });
+        let saved_ms = self.positions_saved_ms().map_or(began_ms, |saved| saved.min(began_ms));
+        self.printed_before =
+            Some(PrintedBefore { positions: self.positions.clone(), began_ms, saved_ms });
         let Some(dir) = self.directory() else { return Ok(()) };
         // If the reader has not run since an earlier restore, that one's record still holds.
         if !dir.join(READER).exists() || dir.join(FILE).exists() {
             return Ok(());
         }
         let positions = self.positions.iter().map(|(id, seq)| (id.0, *seq)).collect();
-        write_json(&dir.join(FILE), &Stored { positions, until_ms })
+        write_json(&dir.join(FILE), &Stored { positions, began_ms, saved_ms })
     }
 
     /// Replaces all positions. Other conversations then start at their first message.
