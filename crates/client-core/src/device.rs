@@ -18,7 +18,6 @@ pub use choose::DeviceSummary;
 pub(super) use files::write_json;
 pub use home::UsedCluster;
 pub use local::LocalDevice;
-pub use restore::PrintedBefore;
 
 use super::inbox::StartPositions;
 use super::key::DeviceKey;
@@ -85,6 +84,17 @@ struct DeviceDirectory {
     dir: PathBuf,
     #[expect(dead_code, reason = "holds the lock")]
     lock: File,
+}
+
+/// The messages that a device had printed before a restore.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PrintedBefore {
+    /// The last printed sequence number, per conversation.
+    pub positions: BTreeMap<ConversationId, Seq>,
+    /// Time of the restore, in milliseconds of UNIX time.
+    pub began_ms: u64,
+    /// When the positions were last saved, by this machine's clock. Never after `began_ms`.
+    pub saved_ms: u64,
 }
 
 /// The cluster that the user used last, kept for the next process.

@@ -3,7 +3,7 @@
 
 use super::choose::READER;
 use super::files::{read_json, write_json};
-use super::{Device, POSITIONS};
+use super::{Device, POSITIONS, PrintedBefore};
 use rustchat_chat::ids::{ConversationId, Seq};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -14,17 +14,6 @@ use std::time::{Duration, UNIX_EPOCH};
 const FILE: &str = "restored.json";
 /// How far this machine's clock may be behind the servers' without causing repeated messages.
 const CLOCK_SKEW: Duration = Duration::from_secs(1);
-
-/// The messages that a device had printed before a restore.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PrintedBefore {
-    /// The last printed sequence number, per conversation.
-    pub positions: BTreeMap<ConversationId, Seq>,
-    /// Time of the restore, in milliseconds of UNIX time.
-    pub began_ms: u64,
-    /// When the positions were last saved, by this machine's clock. Never after `began_ms`.
-    pub saved_ms: u64,
-}
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
