@@ -281,7 +281,7 @@ test("the search finds last texts, by all conditions", async (t) => {
 });
 
 const logInAs = (number, keepsCopy) =>
-  logIn(DEVICE, { kind: "password", password: "", keepsCopy }, {}, async () => ({
+  logIn(DEVICE, { kind: "password", password: "", keepsCopy }, { features: 0n }, async () => ({
     name: "alice",
     user: { ...DEVICE.account.user, number },
     token: DEVICE.token,

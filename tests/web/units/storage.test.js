@@ -17,7 +17,7 @@ import { countUnfinished, logIn } from "../../../assets/web/app/client/login.js"
 import { Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { randomId, userKey } from "../../../assets/web/app/protocol/bytes.js";
-import { Code } from "../../../assets/web/app/protocol/codes.js";
+import { Code, Feature } from "../../../assets/web/app/protocol/codes.js";
 import { FakeCluster, ID } from "../support/fake-cluster.js";
 
 const accountOf = (name, number) => ({ name, user: { cluster: ID, number } });
@@ -103,14 +103,39 @@ test("a tab of the previous user neither reads, writes nor sends", async () => {
   await assert.rejects(new Session(greeted, DEVICE, () => {}).run(), { code: Code.DISCONNECTED });
 });
 
+test("a password login is signed only for a server that has the second factor", async () => {
+  // The fake browser replaces `generateKey`, so this calls the original.
+  const keys = await SubtleCrypto.prototype.generateKey.call(crypto.subtle, "Ed25519", false, [
+    "sign",
+  ]);
+  const device = { ...DEVICE, keys };
+  const signatureFor = async (features) => {
+    let signature;
+    const welcome = { cluster: ID, generation: 1n, challenge: ID, features };
+    await logIn(
+      device,
+      { kind: "password", name: "ann", password: "" },
+      welcome,
+      async (request) => {
+        signature = request.login.factor?.signature;
+        return DEVICE.account;
+      },
+    );
+    return signature;
+  };
+  assert.equal((await signatureFor(Feature.SECOND_FACTOR)).length, 64);
+  assert.equal(await signatureFor(0n), undefined);
+});
+
 for (const kind of ["password", "register", "link"]) {
   test(`a login of the kind "${kind}" gives nobody the texts of another user`, async () => {
     const attempt = async (account, generation, agrees) => {
       await reset();
       const device = kind === "link" ? { id: randomId() } : DEVICE;
       const credentials = { kind, password: "", mayReplace: async () => agrees };
-      await logIn(device, credentials, { cluster: ID, generation }, async () => account).catch(
-        (error) => assert.equal(error.code, Code.DEVICE_TAKEN),
+      const welcome = { cluster: ID, generation, features: 0n };
+      await logIn(device, credentials, welcome, async () => account).catch((error) =>
+        assert.equal(error.code, Code.DEVICE_TAKEN),
       );
       const { drafts, unsent } = await countUnfinished();
       return [(await storage.load("device")).account.name, drafts + unsent];
