@@ -15,7 +15,7 @@ jobs:
       matrix:
         part: [advisories, builds, macos, semver, long, firefox, webkit, fuzz, seeds, planted, install, packages]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - uses: ./.github/actions/prepare

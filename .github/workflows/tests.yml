@@ -19,12 +19,12 @@ jobs:
     env:
       RUSTCHAT_TEST_BUILD_RELEASES: 1
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # Earlier releases are built from the history.
           fetch-depth: 0
       - uses: ./.github/actions/prepare
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           key: ${{ matrix.part }}-${{ hashFiles('Cargo.*', 'tests/releases', 'tests/support/provide') }}
           path: |

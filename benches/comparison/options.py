@@ -52,7 +52,7 @@ def parse(jobs: Collection[str], gray_jobs: Collection[str]) -> argparse.Namespa
     parser = Parser(
         prog="compare",
         description="Builds rustchat, runs each job on it and on the other systems in turn, and "
-        "prints the medians and ratios as Markdown tables. Needs Linux and Python 3.11; for "
+        "prints the medians and ratios as Markdown tables. Needs Linux and Python 3.15; for "
         "some jobs also Go, which builds NATS and the peers' clients, etcd, mongod, Node.js with "
         "Chromium, or root. What cannot run is named at the end. The data are in TMPDIR. Nothing "
         "else should run on the machine meanwhile.",

@@ -10,7 +10,7 @@ from .model import ROOT
 from .network import DESK, SERVERS, Machines
 from .processes import Child, Failed, Missing, Scope, Word, free_ports, need
 
-NATS_VERSION = "v2.15.2"
+NATS_VERSION = "v2.15.4"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "rustchat-peers"
 NATS_SERVER = CACHE / NATS_VERSION / "nats-server"
 BUILD_DEADLINE_S = 900

@@ -37,7 +37,7 @@ class Usage(NamedTuple):
     # Between the servers.
     traffic_bytes: float
 
-    def minus(self, other: "Usage", times: float = 1) -> "Usage":
+    def minus(self, other: Usage, times: float = 1) -> Usage:
         def each(own: dict[int, float], others: dict[int, float]) -> dict[int, float]:
             return {node: own[node] - times * others[node] for node in own}
 
@@ -48,7 +48,7 @@ class Usage(NamedTuple):
             self.traffic_bytes - times * other.traffic_bytes,
         )
 
-    def above(self, idle: "Usage") -> "Usage":
+    def above(self, idle: Usage) -> Usage:
         """Subtracts what an idle cluster would have used in the same time."""
         return self.minus(idle, times=self.wall_s / idle.wall_s)
 
