@@ -1,7 +1,7 @@
 //! Parsers for files that a person or a failing disk may have changed.
 
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq};

@@ -4,7 +4,7 @@ use crate::harness::{Cluster, ends, texts};
 use crate::rooms::create;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_client_core::export::transcript::{ExportFormat, Transcript};

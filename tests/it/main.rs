@@ -1,12 +1,6 @@
 //! The only test binary: scenarios with real processes, and checks of the project's own rules.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::print_stderr,
-    reason = "a test fails by panicking, and says why on standard error"
-)]
+#![expect(clippy::print_stderr, reason = "a test says on standard error why it fails")]
 #![expect(unreachable_pub, reason = "nothing outside uses a test binary")]
 
 #[cfg_attr(

@@ -151,7 +151,7 @@ fn in_table(address: SocketAddr) -> String {
         IpAddr::V4(ip) => ip.octets().to_vec(),
         IpAddr::V6(ip) => ip.octets().to_vec(),
     };
-    let words = bytes.chunks_exact(4).filter_map(|word| word.try_into().ok());
+    let words = bytes.as_chunks().0.iter().copied();
     let words: String = words.map(|word| format!("{:08X}", u32::from_ne_bytes(word))).collect();
     format!("{words}:{:04X}", address.port())
 }

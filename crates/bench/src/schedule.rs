@@ -52,7 +52,7 @@ fn wait_until(due_ns: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     #[test]

@@ -1,6 +1,6 @@
 //! Random codes that people type: invitations, temporary passwords and password links.
 
-use rand::Rng;
+use rand::RngExt;
 use rustchat_admin_api::users::LinkTarget;
 use rustchat_chat::name::UserName;
 

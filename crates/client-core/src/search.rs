@@ -220,7 +220,7 @@ pub fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
     use rand::seq::SliceRandom;
     use rustchat_chat::scripts::seeds;

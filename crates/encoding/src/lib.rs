@@ -2,7 +2,7 @@
 //!
 //! Start at [`guess`]. [`decode_log`] also reads files that mix encodings.
 
-use chardetng::EncodingDetector;
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 /// Bytes of text by which an encoding is guessed.
@@ -71,9 +71,9 @@ fn utf_16(bytes: &[u8]) -> Option<&'static Encoding> {
 fn legacy<'a>(lines: impl Iterator<Item = &'a [u8]>) -> &'static Encoding {
     let sample = lines.flatten().copied().filter(|byte| *byte != 0);
     let sample: Vec<u8> = sample.take(SAMPLE).collect();
-    let mut detector = EncodingDetector::new();
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
     detector.feed(&sample, sample.len() < SAMPLE);
-    detector.guess(None, false)
+    detector.guess(None, Utf8Detection::Deny)
 }
 
 fn is_mostly_utf_8(line: &[u8]) -> bool {

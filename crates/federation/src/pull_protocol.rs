@@ -109,7 +109,7 @@ pub(crate) fn is_settled(asked: &Link, now: Option<&Link>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::links::{Imported, LinkNumber, Trust};
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::link::LinkRefused;

@@ -293,7 +293,7 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
 mod tests {
     use super::*;
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rustchat_wire::random;
     use std::time::Duration;
     use tokio::io::AsyncWriteExt;

@@ -15,6 +15,7 @@ use crate::dial::{DNS_TIMEOUT, connect_any};
 use crate::dns;
 use crate::socket::TcpStream;
 use crate::tls::WallClock;
+use crate::tls::crypto_provider;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
@@ -23,7 +24,6 @@ use hyper::header::{HOST, HeaderValue, PROXY_AUTHORIZATION};
 use hyper::upgrade::Upgraded;
 use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -89,7 +89,7 @@ impl HttpsClient {
                 .map_err(|error| HttpsError::Roots { file: file.to_owned(), error })?;
         }
         let config =
-            ClientConfig::builder_with_details(Arc::new(default_provider()), Arc::new(WallClock))
+            ClientConfig::builder_with_details(Arc::new(crypto_provider()), Arc::new(WallClock))
                 .with_safe_default_protocol_versions()
                 .map_err(|error| HttpsError::Tls(io::Error::other(error)))?
                 .with_root_certificates(roots)

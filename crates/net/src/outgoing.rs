@@ -96,7 +96,7 @@ impl Buf for Outgoing {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::framing::Decoder;
     use rustchat_wire::random;

@@ -6,7 +6,7 @@ use super::timeline::Timeline;
 use super::timeline_tests::{T, answer, election, event, of, row};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::status::Event;

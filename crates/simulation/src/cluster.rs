@@ -10,7 +10,7 @@ use crate::wait::until;
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::join3;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq, SeqRange};
 use rustchat_chat::rows::Write;

@@ -27,7 +27,7 @@ pub(crate) fn run(selection: Selection) -> ! {
     let seed = selection.seed;
     // From here on, the process's `getrandom` is seeded: `rand`, hash maps, and tokio's `select!`.
     // The clocks of std always read zero in this program, since it links mad-turmoil.
-    mad_turmoil::rand::set_rng(rand_core::SeedableRng::seed_from_u64(seed));
+    mad_turmoil::rand::set_rng(rand::SeedableRng::seed_from_u64(seed));
     // A new thread has drawn nothing yet. Unoptimised futures need a large stack.
     let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || {
         trace::begin(selection.name());

@@ -7,7 +7,7 @@ use super::scripted::{Script, answer, disk_full, error, hello, message, question
 use mongodb::bson::{Document, doc};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use std::collections::VecDeque;
 use std::io::Write;
 use std::net::{SocketAddr, TcpStream};

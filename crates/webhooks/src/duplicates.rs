@@ -139,7 +139,7 @@ fn was_resolved(posts: &[RecentPost], subject: u64, group: AlertGroup) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::command::{
         AccountCommand, AddToken, ChangeRoom, Command, HookPost, Requester, RoomAction,
     };

@@ -91,7 +91,7 @@ pub fn encode_frame(payload: &[u8]) -> Bytes {
 mod tests {
     use super::*;
     use crate::random;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::limits;
     use rustchat_chat::scripts::seeds;
 

@@ -238,7 +238,7 @@ mod tests {
     use super::*;
     use crate::random;
     use crate::stored::encode_runs;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::ids::{LogIndex, Seq};
     use rustchat_chat::messages::Body;
     use rustchat_chat::scripts::seeds;

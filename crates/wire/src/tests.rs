@@ -23,7 +23,7 @@ use super::stored::{
 };
 use super::{WireError, convert, discovery, pb, random};
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Command, Send, Target};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq};

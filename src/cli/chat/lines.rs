@@ -225,7 +225,7 @@ fn encoding(begin: &[u8]) -> &'static Encoding {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
 
     async fn read(bytes: &[u8], whole: bool) -> Vec<Piece> {
         let mut lines = Lines::new(bytes, whole);

@@ -28,7 +28,7 @@ fn proxy(
 ) -> String {
     let certificate = CertificateDer::from_pem_file(&pebble.roots).unwrap();
     let key = PrivateKeyDer::from_pem_file(pebble.roots.with_extension("key")).unwrap();
-    let tls = ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let tls = ServerConfig::builder_with_provider(rustchat_net::tls::crypto_provider().into());
     let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let tls = Arc::new(tls.with_single_cert(vec![certificate], key).unwrap());
     let client = HttpsClient::new(Some(&pebble.roots), None).unwrap();

@@ -4,7 +4,7 @@ use super::person::{Person, PrintedMessage, texts};
 use super::raw::Raw;
 use bytes::Bytes;
 use rand::rngs::StdRng;
-use rand::{RngCore, SeedableRng};
+use rand::{Rng, SeedableRng};
 use rustchat_chat::ids::{DeviceId, MessageId};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::FileRange;

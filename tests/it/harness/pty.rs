@@ -85,7 +85,7 @@ impl Terminal {
         }
         let child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);
-        let screen = Arc::new(Mutex::new(vt100::Parser::new(24, 80, 0)));
+        let screen = Arc::new(Mutex::new(vt100::Parser::default()));
         let sink = Arc::clone(&screen);
         let mut output = pair.master.try_clone_reader().unwrap();
         let written = Arc::new(Mutex::new(Vec::new()));
@@ -117,7 +117,7 @@ impl Terminal {
     pub fn is_coloured(&self) -> bool {
         let screen = self.screen.lock();
         let (rows, cols) = screen.screen().size();
-        let mut cells = (0..rows).flat_map(|row| (0..cols).map(move |col| (row, col)));
+        let mut cells = (0..rows.get()).flat_map(|row| (0..cols.get()).map(move |col| (row, col)));
         cells.any(|(row, col)| {
             let cell = screen.screen().cell(row, col);
             cell.is_some_and(|cell| {
@@ -162,7 +162,7 @@ impl Terminal {
         let size = PtySize { rows, cols, pixel_width: 0, pixel_height: 0 };
         {
             let mut screen = self.screen.lock();
-            screen.screen_mut().set_size(rows, cols);
+            screen.screen_mut().set_size(rows.try_into().unwrap(), cols.try_into().unwrap());
             self.master.resize(size).unwrap();
         }
         wait_until(REDRAW, &format!("a frame of {cols}x{rows}"), || {

@@ -134,7 +134,7 @@ fn server(keys: &str) -> rustls::ServerConnection {
     let chain = parts.iter().filter(|part| part.tag() == "CERTIFICATE");
     let chain = chain.map(|part| part.contents().to_vec().into()).collect();
     let key = rustls::pki_types::PrivatePkcs8KeyDer::from(parts[0].contents().to_vec());
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustchat_net::tls::crypto_provider());
     let config = rustls::ServerConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()

@@ -89,7 +89,8 @@ impl<'a> Module<'a> {
                 }
                 [".", _, "(", ..] => 2,
                 [first, next, ..] if matches!(*next, "::" | "(") || is_capitalized(first) => {
-                    let more = rest[1..].chunks_exact(2).take_while(|pair| pair[0] == "::").count();
+                    let (pairs, _) = rest[1..].as_chunks::<2>();
+                    let more = pairs.iter().take_while(|pair| pair[0] == "::").count();
                     module.used.push(rest.iter().step_by(2).take(1 + more).copied().collect());
                     1 + 2 * more
                 }

@@ -4,10 +4,10 @@ use crate::harness::{LEADER, wait_until};
 use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
+use rustchat_net::tls::crypto_provider;
 use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::framing::{Decoder, encode_frame};
 use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request};
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
@@ -85,7 +85,7 @@ pub fn upgrade_over_tls(address: SocketAddr, host: &str, trusted: &[u8], origin:
 fn tls(address: SocketAddr, host: &str, trusted: &[u8]) -> BufReader<impl Read + Write + use<>> {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(trusted).unwrap()).unwrap();
-    let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+    let config = ClientConfig::builder_with_provider(Arc::new(crypto_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_root_certificates(roots)

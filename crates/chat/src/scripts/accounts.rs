@@ -11,7 +11,7 @@ use crate::messages::Body;
 use crate::rows::PasswordLink;
 use crate::state::State;
 use crate::users::irc::ReplayGap;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 

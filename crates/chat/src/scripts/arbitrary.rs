@@ -8,7 +8,7 @@ use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::RoomRole;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 /// A number of any magnitude, at least 1 and small enough to add the length of a run.

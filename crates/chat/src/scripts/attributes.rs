@@ -10,7 +10,7 @@ use crate::rooms::Switch;
 use crate::rows::{Pin, UnreadMark};
 use crate::state::State;
 use crate::users::irc::IrcProfile;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 const TEXTS: [&str; 4] = ["", "Zoë Ng", "at lunch", "two\nlines"];

@@ -7,7 +7,7 @@ use crate::secret::Secret;
 use crate::state::State;
 use crate::users::factor::{Code, FactorSeed, GivenCode, LoginProof};
 use crate::users::login_policy::{FactorPolicy, LoginPolicy};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 

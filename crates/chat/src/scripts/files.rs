@@ -7,7 +7,7 @@ use crate::limits::FILE_CHUNK;
 use crate::messages::Body;
 use crate::space::SpaceCommand;
 use crate::state::State;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 

@@ -16,7 +16,7 @@ use crate::refusal::Refusal;
 use crate::rows::RoomRole;
 use crate::state::State;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 

@@ -22,7 +22,7 @@ use crate::state::State;
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use std::io::Write as _;
 use values::{body, conversation, session};
 

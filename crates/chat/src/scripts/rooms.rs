@@ -7,7 +7,7 @@ use crate::ids::{ChangeId, ConversationId};
 use crate::rooms::Switch;
 use crate::rows::{Notify, RoomRole};
 use crate::state::State;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
 

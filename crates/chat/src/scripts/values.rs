@@ -5,7 +5,7 @@ use crate::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind};
 use crate::state::State;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 /// The cluster of every log.

@@ -223,7 +223,7 @@ fn delimiters(text: &[u8]) -> impl Iterator<Item = usize> {
 mod tests {
     use super::*;
     use crate::scripts::seeds;
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
 
     fn pattern(words: &[&str]) -> Pattern {

@@ -23,7 +23,7 @@ use crate::rows::{SentIndex, Write};
 use crate::scripts::{CLUSTER, Entry, device, log, seeds, user};
 use crate::state::State;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use std::collections::BTreeMap;

@@ -34,7 +34,7 @@ use crate::scripts::{self, CLUSTER, device, seeds, user};
 use crate::state::State;
 use crate::text::mentions::Mentions;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 use std::collections::{BTreeMap, BTreeSet};

@@ -20,7 +20,7 @@ use crate::rows::RoomRole;
 use crate::scripts::{self, device, seeds, user};
 use crate::state::State;
 use crate::users::tokens::USER_DEVICES;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 const OPS: ConversationId = ConversationId(1);

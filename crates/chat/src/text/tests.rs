@@ -4,7 +4,7 @@ use super::*;
 use proptest::prelude::*;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_testing::hostile::{acts, texts};
 use std::time::{Duration, Instant};
 

@@ -69,7 +69,7 @@ impl<R: Read> Read for Decompressed<R> {
 mod tests {
     use super::*;
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     fn compressed(bytes: &[u8], piece: usize) -> Vec<u8> {
         let mut compressor = Compressor::new().unwrap();

@@ -5,7 +5,7 @@ use super::for_seeds;
 use crate::Outgoing;
 use crate::outbox::Outbox;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::limits;

@@ -6,7 +6,7 @@ use crate::files::Spool;
 use flate2::Compression;
 use flate2::read::ZlibEncoder;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::files::FileInfo;
 use std::io::Read;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use super::for_seeds;
 use crate::recent::{Generation, RecentCache};
 use crate::{ClientEvent, Connection, journal};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::rooms::note::Note;

@@ -2,7 +2,7 @@
 
 use crate::requests::{Answer, Question, Requests, Routed, SearchPart};
 use crate::{ClientError, SearchQuery};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::messages::{Body, Run};

@@ -8,7 +8,7 @@ use crate::waiting::{LocalId, Recipient, WaitingState, Withdrawal};
 use crate::{Outgoing, journal};
 use bytes::Bytes;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::limits;

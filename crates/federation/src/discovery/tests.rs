@@ -1,7 +1,7 @@
 //! Which discoveries enter the log, and which addresses the leader connects to.
 
 use super::*;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::scripts::seeds;
 
 const NOW_MS: u64 = 1 << 40;

@@ -4,7 +4,7 @@ use super::*;
 use crate::LocalIdentity;
 use async_trait::async_trait;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{DeviceId, NodeId};
 use rustchat_chat::links::{LinkFeatures, LinkNumber, Trust};

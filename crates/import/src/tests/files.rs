@@ -135,7 +135,7 @@ fn only_cells_that_a_spreadsheet_would_interpret_are_escaped() {
 fn an_escaped_cell_is_read_as_its_text() {
     let pieces = ["'", "'", "=", "-", ";", ",", "1", "e", "may", "true", "Zoë"];
     seeds(500, |rng| {
-        let text: String = pieces.choose_multiple(rng, 4).copied().collect();
+        let text: String = pieces.sample(rng, 4).copied().collect();
         let file = format!("user,full_name\n'jan2,\"{}\"\n", cell::escape(&text));
         assert_eq!(people(file.as_bytes(), None), [format!("jan2 {text}")]);
     });

@@ -2,10 +2,10 @@
 //! cannot leave them from different orders.
 
 use super::directory::Directory;
+use crate::tls::crypto_provider;
 use crate::tls::times;
 use instant_acme::CertificateIdentifier;
 use rustls::client::verify_server_name;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::ParsedCertificate;
@@ -26,7 +26,7 @@ impl Issued {
         let pem = text.strip_prefix(&title(directory))?.as_bytes();
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
         let key = PrivateKeyDer::from_pem_slice(pem).ok()?;
-        let certified = CertifiedKey::from_der(chain.ok()?, key, &default_provider()).ok()?;
+        let certified = CertifiedKey::from_der(chain.ok()?, key, &crypto_provider()).ok()?;
         let leaf = certified.cert.first()?;
         let parsed = ParsedCertificate::try_from(leaf).ok()?;
         for name in names {

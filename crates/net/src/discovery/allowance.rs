@@ -95,7 +95,7 @@ impl Allowance {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     const SECOND: Duration = Duration::from_secs(1);

@@ -132,7 +132,7 @@ const fn may_ask(from: &SocketAddrV4, own_port: u16) -> bool {
 mod tests {
     use super::*;
     use crate::discovery::datagram::{Asker, decode_answer, encode_question};
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::random;
 

@@ -25,7 +25,7 @@ pub fn decode_answer(datagram: &[u8], nonce: Option<[u8; 16]>) -> Result<Answer,
 mod tests {
     use super::*;
     use crate::tls::{Authority, NodeKeys};
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::ids::NodeId;
 
     use rustchat_chat::limits;

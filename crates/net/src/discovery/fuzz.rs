@@ -4,7 +4,7 @@ use super::datagram::{
     Answer, Asker, Question, decode_answer, decode_question, encode_answer, encode_question,
 };
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::scripts::seeds;
 use rustchat_testing::fuzz::{bytes, fuzz};

@@ -67,11 +67,20 @@ impl rustls::time_provider::TimeProvider for WallClock {
     }
 }
 
+/// The cryptography for every TLS connection except those to MongoDB, whose driver brings its own.
+///
+/// It is ring, which has no post-quantum key exchange. Enabling aws-lc in rustls instead would make
+/// `ClientConfig::builder` panic in programs that use the client library and rustls with ring.
+#[expect(deprecated, reason = "see above")]
+pub fn crypto_provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 /// X25519 is the only key exchange. The library's own order of groups changes, and with P-384 first
 /// a handshake takes five times as long.
 static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| {
     let kx_groups = vec![X25519];
-    Arc::new(CryptoProvider { kx_groups, ..rustls::crypto::ring::default_provider() })
+    Arc::new(CryptoProvider { kx_groups, ..crypto_provider() })
 });
 
 /// Why keys cannot be used or made.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::socket::{self, TcpStream};
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::scripts::seeds;
 use std::path::Path;

@@ -85,6 +85,7 @@ pub(crate) async fn serve_guest(
 }
 
 /// Checks a guest and connects it to its home cluster. The error is the answer to a rejected guest.
+#[expect(clippy::result_large_err, reason = "it runs once per connection")]
 async fn authorize(
     relay: &Relay,
     certificate: &DeviceCertificate,

@@ -40,7 +40,7 @@ impl LoginDeadline {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     #[test]

@@ -73,7 +73,7 @@ impl<T> FairQueue<T> {
 #[cfg(test)]
 mod tests {
     use super::super::fair_queue::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
     use std::collections::BTreeMap;
 

@@ -4,7 +4,7 @@
 
 use super::fair_queue::FairQueue;
 use super::origin::ClientNetwork;
-use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
+use argon2::password_hash::phc::{Output, ParamsString, PasswordHash, Salt};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
 use parking_lot::Mutex;
 use rustchat_chat::limits;
@@ -282,16 +282,13 @@ fn verify_forms(hashing: &impl Hashing, password: &str, hash: &str) -> Option<bo
 }
 
 /// Runs Argon2 in memory that is returned to the system at once.
-fn compute(argon2: &Argon2<'_>, password: &[u8], salt: Salt<'_>, length: usize) -> Option<Output> {
-    let mut space = [0; Salt::MAX_LENGTH];
-    let salt = salt.decode_b64(&mut space).ok()?;
+fn compute(argon2: &Argon2<'_>, password: &[u8], salt: &Salt, length: usize) -> Option<Output> {
     let count = argon2.params().block_count();
     let mut blocks = Vec::with_capacity(count.max(PIECE / Block::SIZE));
     blocks.resize(count, Block::default());
-    let fill = |out: &mut [u8]| {
-        argon2.hash_password_into_with_memory(password, salt, out, &mut blocks).map_err(Into::into)
-    };
-    Output::init_with(length, fill).ok()
+    let mut output = vec![0; length];
+    argon2.hash_password_into_with_memory(password, salt, &mut output, &mut blocks).ok()?;
+    Output::new(&output).ok()
 }
 
 /// Hashes a new password on this thread.
@@ -311,11 +308,10 @@ fn hash(password: &[u8]) -> Option<String> {
     let params = Params::new(memory_kib(), PASSES, 1, None).ok()?;
     let algorithm = Algorithm::Argon2id;
     let version = Version::V0x13;
-    let salt = SaltString::encode_b64(&rand::random::<[u8; 16]>()).ok()?;
-    let salt = salt.as_salt();
+    let salt = Salt::new(&rand::random::<[u8; 16]>()).ok()?;
     let written = ParamsString::try_from(&params).ok()?;
     let argon2 = Argon2::new(algorithm, version, params);
-    let output = compute(&argon2, password, salt, Params::DEFAULT_OUTPUT_LEN)?;
+    let output = compute(&argon2, password, &salt, Params::DEFAULT_OUTPUT_LEN)?;
     let hash = PasswordHash {
         algorithm: algorithm.ident(),
         version: Some(version.into()),
@@ -329,13 +325,13 @@ fn hash(password: &[u8]) -> Option<String> {
 fn verify(password: &[u8], hash: &str) -> Option<bool> {
     let hash = PasswordHash::new(hash).ok()?;
     // The parameters are taken from the hash itself.
-    let algorithm = Algorithm::try_from(hash.algorithm).ok()?;
+    let algorithm = Algorithm::try_from(hash.algorithm.as_str()).ok()?;
     let version = hash.version.map(Version::try_from).transpose().ok()?.unwrap_or_default();
     let argon2 = Argon2::new(algorithm, version, Params::try_from(&hash).ok()?);
     let salt = hash.salt?;
     let expected = hash.hash?;
     // `Output` compares in constant time.
-    Some(compute(&argon2, password, salt, expected.len())? == expected)
+    Some(compute(&argon2, password, &salt, expected.len())? == expected)
 }
 
 #[derive(Clone, Copy, Debug)]

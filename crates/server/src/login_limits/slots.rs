@@ -180,7 +180,7 @@ impl<T> Slots<T> {
 mod tests {
     use super::Arrival::{Alone, InCrowd};
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
     use rand::seq::IteratorRandom;
     use rustchat_chat::scripts::seeds;

@@ -2,7 +2,7 @@
 //! repeated and late.
 
 use super::roster::Roster;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, UserId};
 use rustchat_chat::limits;

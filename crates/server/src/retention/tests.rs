@@ -8,7 +8,7 @@ use crate::StateReader;
 use crate::history::{History, HistoryError};
 use async_trait::async_trait;
 use futures::FutureExt as _;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction, Send, Target};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{

@@ -40,7 +40,7 @@ impl Pieces {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::command::Target;
     use rustchat_chat::files::FileInfo;
     use rustchat_chat::scripts::{seeds, user};

@@ -4,7 +4,7 @@ use super::backlog::{Departure, Shortfall};
 use super::catch_up::{self, CatchUp, Gaps, Receiver};
 use super::planner;
 use super::survey::Survey;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::IteratorRandom as _;
 use rustchat_chat::command::Command;
 use rustchat_chat::feature::Feature;

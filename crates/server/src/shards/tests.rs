@@ -2,7 +2,7 @@
 
 use super::planner;
 use super::survey::Survey;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rustchat_chat::ids::{ConversationId, LogIndex, RaftId, Seq, SeqRange};
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};

@@ -3,7 +3,7 @@
 
 use super::{DELAYS, DISTANCES, apply_cuts, between_steps, is_cut};
 use crate::chance::stream;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -289,6 +289,7 @@ impl Conversation {
     }
 
     /// The seqs that a person may read, for each membership that had not ended at `floor`.
+    #[expect(clippy::single_range_in_vec_init, reason = "the result is a list of ranges")]
     pub(crate) fn readable(&self, person: Person, floor: u64) -> Vec<RangeInclusive<u64>> {
         match &self.room {
             Some(_) if self.is_copy() => vec![1..=u64::MAX],

@@ -222,7 +222,7 @@ fn item(read: &FieldReader<'_>) -> Result<Export, StoreError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts;
     use rustchat_wire::random;
 

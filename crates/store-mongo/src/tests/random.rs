@@ -6,7 +6,7 @@ use crate::testing::{Database, doc};
 use async_trait::async_trait;
 use futures::TryStreamExt as _;
 use mongodb::bson::Document;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::scripts::seeds;
 use rustchat_store::Store;

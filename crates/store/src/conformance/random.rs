@@ -11,7 +11,7 @@ use crate::record::{LogId, Vote};
 use crate::{Store, StoreError};
 use async_trait::async_trait;
 use cluster::Cluster;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use std::io::Write as _;

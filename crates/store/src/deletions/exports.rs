@@ -80,7 +80,7 @@ fn with_hash(export: Export, hash: ChainHash) -> Export {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::ids::{ClusterId, Seq, SeqRange};
     use rustchat_chat::links::SharedSettings;
     use rustchat_chat::messages::Run;

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::record::{LogEntry, LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use std::fs::{self, File, OpenOptions};
 use std::io::Write as _;

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::record::{Checkpoint, LogId};
 use crate::samples::{Sample, seqs, take, texts};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::rows::Write;
 use std::fs;

@@ -172,7 +172,7 @@ fn read_slot(slot: &[u8]) -> Option<(u64, LogPromises)> {
 mod tests {
     use super::*;
     use bytes::Bytes;
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
     use rustchat_testing::fuzz::{self, fuzz};
 

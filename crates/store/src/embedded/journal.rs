@@ -154,7 +154,7 @@ mod tests {
     use crate::record::Checkpoint;
     use crate::samples::{Sample, take, texts};
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use rustchat_chat::ids::LogIndex;
     use rustchat_chat::rows::Write;
 

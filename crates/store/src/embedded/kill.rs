@@ -7,7 +7,7 @@ use crate::prelude::*;
 use crate::record::{LogId, Vote};
 use crate::samples::{append, entry};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_testing::long::usual_or_long;
 use std::io::{BufRead as _, BufReader, Write as _};

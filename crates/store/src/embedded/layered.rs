@@ -164,7 +164,7 @@ mod tests {
     use super::*;
     use crate::embedded::state_tables::StateTables;
     use crate::record::{Checkpoint, LogId, Row};
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
     use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts::seeds;

@@ -7,7 +7,7 @@ use super::journal::{end_of_batches, journals};
 use crate::Store;
 use crate::conformance::random::{Rig, live, live_with_files};
 use async_trait::async_trait;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::scripts::seeds;
 use rustchat_testing::long::usual_or_long;

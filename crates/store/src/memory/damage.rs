@@ -6,7 +6,7 @@ use crate::damage::{LOST_VALUE, check_value};
 use crate::record::Table;
 use crate::{StoreError, tables};
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IteratorRandom;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::links::LinkNumber;
@@ -30,7 +30,7 @@ impl Memory {
     /// Damages any row of the wanted histories. Returns its conversation and its first seq.
     pub fn damage_a_row(
         &self,
-        rng: &mut impl Rng,
+        rng: &mut impl RngExt,
         is_wanted: impl Fn(ConversationId) -> bool,
     ) -> Option<(ConversationId, Seq)> {
         let mut inner = self.lock();
@@ -43,7 +43,7 @@ impl Memory {
     }
 
     /// Damages any row of the exports. Returns its link and its first position.
-    pub fn damage_an_export(&self, rng: &mut impl Rng) -> Option<(LinkNumber, u64)> {
+    pub fn damage_an_export(&self, rng: &mut impl RngExt) -> Option<(LinkNumber, u64)> {
         let mut inner = self.lock();
         let rows = inner.state.durably().data.tables.get_mut(&Table::Exports)?;
         let (key, value) = rows.iter_mut().choose(rng)?;

@@ -3,12 +3,12 @@
 use super::Memory;
 use crate::damage::KnownDamage;
 use crate::embedded::LogAndState;
-use rand::Rng;
+use rand::RngExt;
 
 impl Memory {
     /// The store after a power loss: everything that was synced, and of the log and of the state
     /// each a random prefix of what was not. Shares nothing with `self`, and has no faults.
-    pub fn crash(&self, rng: &mut impl Rng) -> Self {
+    pub fn crash(&self, rng: &mut impl RngExt) -> Self {
         // All and nothing are the likeliest on real disks.
         self.restart(|unsynced| match rng.random_range(0..4) {
             0 => 0,

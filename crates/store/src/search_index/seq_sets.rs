@@ -54,7 +54,7 @@ impl SeqSets {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rand::rngs::StdRng;
     use rustchat_chat::scripts::seeds;
     use std::collections::BTreeSet;

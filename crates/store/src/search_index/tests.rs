@@ -4,7 +4,7 @@ use super::*;
 use crate::memory::Memory;
 use crate::prelude::*;
 use crate::samples::{Sample, take};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::{NodeId, Seq, UserId};
 use rustchat_chat::messages::Body;

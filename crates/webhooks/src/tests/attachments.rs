@@ -6,7 +6,7 @@ use crate::secret::redact_bytes;
 use crate::{Layout, Post, Request, read};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::scripts::seeds;
 
 const LIMIT: usize = 40 * 1024;

@@ -11,7 +11,7 @@ use super::duplicates::{Identity, identify};
 use super::*;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rustchat_chat::rows::RecentPost;
 use rustchat_chat::scripts::seeds;
@@ -273,7 +273,7 @@ fn a_text_that_resembles_a_form_keeps_every_character() {
     assert_eq!(read(&declared).unwrap().texts, ["text=a+b&c=d"]);
     seeds(300, |rng| {
         let pieces = ["+", "%", "%2B", "%7B", "=", "?", ":", "a", "b", "1", "é"];
-        let value: String = pieces.choose_multiple(rng, 5).copied().collect();
+        let value: String = pieces.sample(rng, 5).copied().collect();
         let text = format!("load={value}");
         assert_eq!(post(&text).texts, [text]);
     });
@@ -428,7 +428,7 @@ fn a_text_that_needs_more_messages_becomes_a_file_without_the_token() {
     assert_eq!(read(&Request { file_bytes: 1000, ..request("short") }).unwrap().long_text, None);
 }
 
-fn damage(value: &mut Json, rng: &mut impl Rng) {
+fn damage(value: &mut Json, rng: &mut impl RngExt) {
     match value {
         _ if rng.random_bool(0.05) => {
             let odd = json!([null, -1, true, "", "<é|<>", "<@>", [[]], {}, "9999-12-30T00:00:00Z"]);

@@ -5,7 +5,7 @@ use crate::request::PARSED_BYTES;
 use crate::{AsJson, Layout, Request, Unreadable, gzip, read};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rustchat_chat::scripts::seeds;
 use serde_json::{Value as Json, json};
@@ -34,13 +34,13 @@ fn a_large_document_lists_what_matters_and_folds_the_rest() {
 }
 
 /// Each leaf is a word of its own, and `count` is their number.
-fn document(rng: &mut impl Rng, depth: usize, count: &mut usize) -> Json {
+fn document(rng: &mut impl RngExt, depth: usize, count: &mut usize) -> Json {
     let names = ["name", "id", "a", "b", "url", &"long".repeat(10)].map(str::to_owned);
     let length = rng.random_range(1..5);
     match rng.random_range(0..3) {
         0 if depth > 0 => (0..length).map(|_| document(rng, depth - 1, count)).collect(),
         1 if depth > 0 => {
-            let names: Vec<_> = names.choose_multiple(rng, length).collect();
+            let names: Vec<_> = names.sample(rng, length).collect();
             names.into_iter().map(|name| (name, document(rng, depth - 1, count))).collect()
         }
         _ => {

@@ -28,7 +28,7 @@ use crate::stored::{
 };
 use bytes::Bytes;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::ids::{Format, LogIndex, RaftId};
 use rustchat_chat::limits;
 use rustchat_testing::fuzz::{bytes, fuzz};
@@ -141,7 +141,7 @@ fn peer_frame(rng: &mut StdRng) -> PeerFrame {
         report: random::some(rng, |rng| PeerReport {
             now_ms: rng.random::<u64>().max(1),
             disk_space: rng.random(),
-            file_space: random::some(rng, Rng::random),
+            file_space: random::some(rng, RngExt::random),
             position: random::some(rng, |rng| PeerPosition {
                 applied: LogIndex(rng.random()),
                 ..PeerPosition::default()

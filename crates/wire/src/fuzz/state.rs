@@ -5,7 +5,7 @@ use crate::log::{decode_command, encode_command};
 use crate::random;
 use crate::record::Row;
 use crate::stored::{next_hash, rows};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::LogIndex;

@@ -193,7 +193,7 @@ impl Convert<pb::HistoryPlace> for SentIndex {
 mod tests {
     use super::*;
     use crate::{random, stored};
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     #[test]

@@ -5,7 +5,7 @@ use crate::peer::export::ExportKey;
 use crate::record::{LogId, Row, Table, Vote};
 use bytes::Bytes;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 
 const SEEDS: u64 = 300;

@@ -5,7 +5,7 @@ use super::{
     conversation, device, files, list, push_frames, push_log, rooms, seq, small, some, text, user,
 };
 use crate::message::{Details, Person, Reply, Request};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{
     Attribute, ChangeRoom, Command, ResolveDeletions, RoomAction, RoomSetting, SetAttribute,
@@ -121,7 +121,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             let servers = list(rng, 0, irc_server);
             Reply::IrcServers { request: small(rng), servers, unknown: list(rng, 0, text) }
         }
-        0 => Reply::People { people: list(rng, 0, person), complete_ms: some(rng, Rng::random) },
+        0 => Reply::People { people: list(rng, 0, person), complete_ms: some(rng, RngExt::random) },
         1 => {
             let devices = list(rng, 0, |rng| (device(rng), text(rng)));
             Reply::DeviceNames { request: small(rng), devices }

@@ -15,7 +15,7 @@ use crate::message::{
     ServerFeatures, Unplaced, Welcome, Where,
 };
 use crate::web::{DeviceLink, Pairing};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{LogIndex, Position, Seq};
@@ -138,7 +138,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         21 => Request::Writing(conversation(rng)),
         22 => Request::Ping(rng.random()),
         25 => Request::WebUrls { request },
-        26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
+        26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, RngExt::random) }),
         27..30 => files::request(rng),
         30 => Request::NewDeviceLink { request, url: text(rng), code: factors::typed_code(rng) },
         31 => Request::PushInfo { request },
@@ -298,7 +298,7 @@ pub fn reply(rng: &mut StdRng) -> Reply {
                 room,
                 members,
                 more: rng.random(),
-                open_topic: some(rng, Rng::random),
+                open_topic: some(rng, RngExt::random),
                 voiced: list(rng, 0, user),
             }
         }

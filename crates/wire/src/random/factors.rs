@@ -3,7 +3,7 @@
 use super::rooms::session_ref;
 use super::{blob, device, list, small, some, text, user};
 use crate::message::{self, DeviceSummary, FactorChange, FactorInput, Reply, Request};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeFactor, FactorAction};
 use rustchat_chat::ids::ChangeId;
@@ -83,9 +83,9 @@ pub(super) fn access(rng: &mut StdRng) -> DeviceAccess {
     };
     DeviceAccess {
         added_by: some(rng, device),
-        granted_at_ms: some(rng, Rng::random),
-        announced_at_ms: some(rng, Rng::random),
-        told_upto_ms: some(rng, Rng::random),
+        granted_at_ms: some(rng, RngExt::random),
+        announced_at_ms: some(rng, RngExt::random),
+        told_upto_ms: some(rng, RngExt::random),
         code: some(rng, code),
     }
 }
@@ -158,7 +158,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             wrong_codes: rng.random(),
             new_devices: list(rng, 0, summary),
             has_left_access: rng.random(),
-            factor_reset_at_ms: some(rng, Rng::random),
+            factor_reset_at_ms: some(rng, RngExt::random),
         }),
     }
 }

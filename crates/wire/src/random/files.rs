@@ -4,7 +4,7 @@ use super::parts::target;
 use super::{blob, conversation, device, list, seq, small, some, text, user};
 use crate::files::{FilePart, FileRange, GuestFileRange, UploadPart};
 use crate::message::{Reply, Request};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::SessionRef;
 use rustchat_chat::files::{

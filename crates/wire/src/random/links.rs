@@ -3,7 +3,7 @@
 use super::presence::link_presence;
 use super::{blob, cluster, export, list, node_id, small, text, user};
 use crate::link::{Exports, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, Pull};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::links::LinkFeatures;
 

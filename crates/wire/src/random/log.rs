@@ -7,7 +7,7 @@ use super::{
     refusal, runs, seq, some, space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{
     AccountCommand, AddDevice, AddRemoteUser, AddToken, AddUsers, Advance, Attach, ChangeUser,
@@ -358,9 +358,9 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         identity: list(rng, 0, text),
         drill: some(rng, push_log::drill).unwrap_or_default(),
         factor: some(rng, factors::factor),
-        password_changed_at_ms: some(rng, Rng::random),
-        promoted_at_ms: some(rng, Rng::random),
-        factor_reset_at_ms: some(rng, Rng::random),
+        password_changed_at_ms: some(rng, RngExt::random),
+        promoted_at_ms: some(rng, RngExt::random),
+        factor_reset_at_ms: some(rng, RngExt::random),
     };
     rows::User {
         id: user(rng),

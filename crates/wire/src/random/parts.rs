@@ -2,7 +2,7 @@
 
 use super::{conversation, device, list, number, run, text, user};
 use crate::message::{IrcServer, ServerAddress};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, MessageId, NodeId, Seq, SeqRange};

@@ -2,7 +2,7 @@
 
 use super::{conversation, list, small, some, user};
 use crate::presence::{LinkPresence, PeerPresence, PresenceNews, Writer};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::UserId;
 use std::collections::BTreeSet;

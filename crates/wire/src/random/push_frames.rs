@@ -5,7 +5,7 @@ use super::{blob, device, list, message_id, seq, small, text, user};
 use crate::message::{
     PushInfo, PushState, SubscriptionInfo, TeamInfo, Unlisted, UrgentInfo, UrgentRecipient,
 };
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 pub(super) fn info(rng: &mut StdRng) -> PushInfo {

@@ -2,7 +2,7 @@
 
 use super::parts::pin;
 use super::{blob, conversation, device, list, seq, some, text, threads, user};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
@@ -317,8 +317,8 @@ pub(super) fn metadata(rng: &mut StdRng) -> Metadata {
         is_unquoted: rng.random(),
         thread_writers: list(rng, 0, user),
         has_unknown_writers: rng.random(),
-        waited_ms: some(rng, Rng::random),
-        written_at_ms: some(rng, Rng::random),
+        waited_ms: some(rng, RngExt::random),
+        written_at_ms: some(rng, RngExt::random),
         mentions: list(rng, 0, threads::mention),
     }
 }

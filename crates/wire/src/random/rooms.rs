@@ -2,7 +2,7 @@
 
 use super::{conversation, device, list, number, parts, role, seq, small, some, text, user};
 use crate::message::RoomInfo;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
@@ -159,8 +159,8 @@ pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
         mentions: small(rng),
         invitation: some(rng, invitation),
         is_group: rng.random(),
-        may_write: some(rng, Rng::random),
-        may_pin: some(rng, Rng::random),
+        may_write: some(rng, RngExt::random),
+        may_pin: some(rng, RngExt::random),
         since: Seq(rng.random()),
     }
 }

@@ -1,7 +1,7 @@
 //! Random commands and fields of retention, quotas and the placement of the history.
 
 use super::{conversation, device, files, list, some, user};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::{RaftId, Seq};
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};

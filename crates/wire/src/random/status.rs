@@ -11,7 +11,7 @@ use crate::status::{
     HolderView, LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus,
     SearchIndexStatus, ShardStatus, SpaceStatus, Status, Undelivered,
 };
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::{Format, LogIndex, NodeId, RaftId};
 use rustchat_chat::shards::Slots;

@@ -2,7 +2,7 @@
 
 use super::{conversation, list, parts, run, seq, small, some, text, user};
 use crate::message::{CountReplies, FetchThread, Reply, ReplyCount, ReplyCounts, Request, Thread};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::messages::{MentionOutcome, MentionSpan};

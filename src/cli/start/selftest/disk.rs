@@ -2,7 +2,7 @@
 
 use super::args::TestOptions;
 use super::results::{CheckResult, MAX_DELAY, Subject};
-use rand::RngCore;
+use rand::Rng;
 use rustchat_cli_core::config::founded::absolute;
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::machine::installed::Machine;

@@ -16,8 +16,8 @@ pub use ledger::{Answer, Push};
 pub use rules::PAGE;
 use rules::Subscriber;
 use rustchat_chat::push::{Endpoint, PushKind, Secret};
+use rustchat_net::tls::crypto_provider;
 use rustls::ServerConfig;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use std::net::TcpListener;
 use std::path::Path;
@@ -39,7 +39,7 @@ impl PushService {
         let roots = NamedTempFile::new().unwrap();
         std::fs::write(&roots, CERTIFICATE.cert.pem()).unwrap();
         let key = PrivatePkcs8KeyDer::from(CERTIFICATE.signing_key.serialize_der());
-        let tls = ServerConfig::builder_with_provider(Arc::new(default_provider()));
+        let tls = ServerConfig::builder_with_provider(Arc::new(crypto_provider()));
         let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let chain = vec![CERTIFICATE.cert.der().clone()];
         let tls = Arc::new(tls.with_single_cert(chain, key.into()).unwrap());

@@ -69,7 +69,7 @@ pub(super) async fn receive(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
     use std::collections::BTreeMap;
 

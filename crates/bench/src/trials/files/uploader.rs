@@ -2,7 +2,7 @@
 
 use crate::clients::{BenchClient, DEADLINE, account, start};
 use anyhow::{Context, bail, ensure};
-use rand::RngCore;
+use rand::Rng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits::FILE_PART;

@@ -179,7 +179,7 @@ async fn receive(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     #[test]

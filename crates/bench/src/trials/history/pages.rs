@@ -5,7 +5,7 @@ use super::load::Reader;
 use crate::progress::Progress;
 use anyhow::{Context, ensure};
 use hdrhistogram::Histogram;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
 use std::time::Instant;

@@ -7,7 +7,7 @@ use crate::ids::{DeviceId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::messages::Body;
 use crate::scripts::{seeds, up_to};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 
 pub(super) const USERS: u64 = 2;

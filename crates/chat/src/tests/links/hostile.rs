@@ -11,7 +11,7 @@ use crate::messages::Body;
 use crate::rows::Write;
 use crate::scripts::{self, arbitrary, seeds};
 use crate::state::State;
-use rand::Rng;
+use rand::RngExt;
 
 /// West imports from East, which is hostile, and from North, which is not. All have exchanged
 /// messages.

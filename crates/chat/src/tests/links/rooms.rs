@@ -20,7 +20,7 @@ use crate::refusal::Refusal;
 use crate::rooms::{RoomState, Switch};
 use crate::rows::RoomRole::{self, Banned, Invited, Member};
 use crate::scripts::{seeds, up_to};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::BTreeSet;
 

@@ -13,7 +13,7 @@ use crate::push::{
     AlertDetails, AlertReport, Caution, HookCalls, Occasion, Omitted, Severity, Status, Unlisted,
 };
 use crate::scripts::{device, seeds};
-use rand::Rng;
+use rand::RngExt;
 use std::collections::BTreeSet;
 
 fn unlisted(kind: UnlistedKind, count: u64) -> AlertReport {

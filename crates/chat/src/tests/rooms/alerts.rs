@@ -12,7 +12,7 @@ use crate::push::Alert::{self, Firing, Resolved};
 use crate::push::{AlertReport, HookCalls, Occasion, Omitted, Status, Urgency, Urgent};
 use crate::rows::RoomRole;
 use crate::scripts::{device, seeds, user};
-use rand::Rng;
+use rand::RngExt;
 use std::collections::BTreeMap;
 
 const BOT: u64 = 6;

@@ -13,7 +13,7 @@ use crate::messages::{Body, NameResolver};
 use crate::rows::RoomRole::Member;
 use crate::scripts::{seeds, user};
 use crate::text::mentions::Mentions;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 const ERIN: u64 = 5;

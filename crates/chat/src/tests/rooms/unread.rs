@@ -8,7 +8,7 @@ use crate::limits;
 use crate::messages::Body;
 use crate::rows::UnreadMark;
 use crate::scripts::{seeds, user};
-use rand::Rng;
+use rand::RngExt;
 
 #[test]
 fn a_seen_mention_is_read_although_earlier_messages_are_not() {

@@ -2,7 +2,7 @@
 
 use super::*;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rustchat_chat::limits::MESSAGE_PEER;
 use rustchat_chat::limits::PEER_PING;
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use super::*;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rustchat_chat::limits::{FRAME_BEFORE_LOGIN, FRAME_PEER, UNKNOWN_PEERS};
 use rustchat_net::connection::{Reader, Writer, frames};
 use rustchat_net::socket::connect;

@@ -69,10 +69,9 @@ async fn a_password_is_the_same_in_every_encoding_of_its_letters() {
 /// The hashes agree with other implementations, so stored ones stay valid.
 #[test]
 fn hashes_are_those_of_the_standard() {
-    let salt = SaltString::encode_b64(&[7; 16]).unwrap();
     let params = Params::new(MEMORY_KIB, PASSES, 1, None).unwrap();
     let theirs = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
-    let foreign = theirs.hash_password(b"secret", &salt).unwrap().to_string();
+    let foreign = theirs.hash_password_with_salt(b"secret", &[7; 16]).unwrap().to_string();
     assert_eq!(verify(b"secret", &foreign), Some(true));
     assert_eq!(verify(b"Secret", &foreign), Some(false));
     let own = hash(b"secret").unwrap();

@@ -4,7 +4,7 @@ use super::world::{ACCEPTED, FAILED, HANGS, Request, World, page, schedule, unre
 use crate::push::job::Priority;
 use crate::push::lane::WIDTH;
 use crate::push::takeover::servers_before;
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::push::{Due, Occasion, Status};
 use rustchat_chat::scripts::seeds;

@@ -5,7 +5,7 @@ use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, welcomed_after};
 use crate::hub::{Mailbox, SessionEvent};
 use crate::session::{Failure, Output, Query, QueryResult, Session, unanswered};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,

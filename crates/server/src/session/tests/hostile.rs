@@ -7,7 +7,7 @@ use crate::session::futile::Checked;
 use crate::session::outcomes::outcomes;
 use crate::session::{Failure, Output, PasswordChange, Query, QueryResult, Session, Verified};
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{Format, NodeId, Seq};

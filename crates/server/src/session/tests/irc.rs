@@ -11,7 +11,7 @@ use crate::session::futile::Checked;
 use crate::session::futile::futile;
 use crate::session::outcomes::outcomes;
 use crate::session::{Output, Query, QueryResult, Session};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{Command, Register};

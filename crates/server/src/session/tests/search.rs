@@ -8,7 +8,7 @@ use crate::search::indexer::Indexer;
 use crate::search::{Finder, Reader, SearchOrder, Searches};
 use crate::session::Output;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{

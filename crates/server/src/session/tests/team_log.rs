@@ -1,7 +1,7 @@
 //! Generates the log of a talkative team, whose rooms change their members and settings.
 
 use super::login::register;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{
@@ -77,7 +77,7 @@ impl Team {
         // Alice stays the owner of all rooms.
         let number = rng.random_range(2..=5);
         let room = *ROOMS.choose(rng).unwrap();
-        let text = WORDS.choose_multiple(rng, 2).copied().collect::<Vec<_>>().join(" ");
+        let text = WORDS.sample(rng, 2).copied().collect::<Vec<_>>().join(" ");
         let earlier = self.texts.choose(rng).copied();
         let set_role = |role| RoomAction::SetRole { user: user(number), role };
         match (rng.random_range(0..20), earlier) {

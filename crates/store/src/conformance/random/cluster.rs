@@ -5,7 +5,7 @@ use crate::prelude::*;
 use crate::record::LogId;
 use crate::samples::{PLACES, Sample, SampleEntry, take};
 use crate::{Removals, Sweeper};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::Command;

@@ -13,7 +13,7 @@ use crate::{
     with_last_texts,
 };
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};

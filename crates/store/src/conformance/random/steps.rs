@@ -7,7 +7,7 @@ use crate::record::{LogId, Vote};
 use crate::samples::{append, entry, shed_all};
 use crate::shards::{Adoption, filter_page};
 use crate::{Removals, StoreError, Sweeper, transfer};
-use rand::Rng;
+use rand::RngExt;
 use rustchat_chat::ids::{LogIndex, RaftId, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ranges};
 use rustchat_wire::peer::export::ExportKey;

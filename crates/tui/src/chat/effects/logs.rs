@@ -82,7 +82,7 @@ mod tests {
     use flate2::Compression;
     use flate2::bufread::GzEncoder;
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
     use ratatui::layout::Size;
 
     const PAGE: Size = Size { width: 80, height: 4 };

@@ -5,7 +5,7 @@ use super::*;
 use crate::chat::model::overlay::Layer;
 use crate::chat::view::layout::Layout;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::Notify;
 use rustchat_client_core::{ClientError, FoundUser, Presence, SearchError, SearchPart};
@@ -297,7 +297,7 @@ fn hostile_text_has_no_effect_on_a_real_terminal() {
     for command in ["\x1b]", "\x1bP", "\x1b_", "\x1b[2J", "\u{9b}", "\u{9d}", "\x07", "\x08"] {
         assert!(!String::from_utf8_lossy(&bytes).contains(command), "{command:?} came through");
     }
-    let mut parser = vt100::Parser::new(60, 100, 0);
+    let mut parser = vt100::Parser::new(60.try_into().unwrap(), 100.try_into().unwrap(), 0);
     parser.process(&bytes);
     let shown = parser.screen().contents();
     assert!(shown.contains("[2J") && shown.contains("gpj.exe"), "{shown}");

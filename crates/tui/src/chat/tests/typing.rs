@@ -7,7 +7,7 @@ use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::Viewed;
 use crate::chat::msg::FileMsg;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 use rustchat_chat::scripts::seeds;
 use rustchat_client_core::ClientError;
@@ -74,7 +74,7 @@ fn answer(b: &mut Bench) {
     }
 }
 
-fn step(b: &mut Bench, rng: &mut impl Rng) {
+fn step(b: &mut Bench, rng: &mut impl RngExt) {
     let was_selecting = b.model.is_selecting();
     let mut may_select = was_selecting;
     match rng.random_range(0..12) {
@@ -111,7 +111,7 @@ fn step(b: &mut Bench, rng: &mut impl Rng) {
     answer(b);
 }
 
-fn arrive(b: &mut Bench, rng: &mut impl Rng) {
+fn arrive(b: &mut Bench, rng: &mut impl RngExt) {
     let n = *[1, OPS].choose(rng).unwrap();
     let seq = b.model.chats.by_id_mut(conversation(n)).unwrap().last_seq.0 + 1;
     b.say(n, *[ALICE, BOB].choose(rng).unwrap(), seq, &[*TEXTS.choose(rng).unwrap()]);

@@ -232,7 +232,7 @@ pub(crate) fn page(model: &Model, timeline: Rect) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::Rng;
+    use rand::RngExt;
     use rustchat_chat::scripts::seeds;
 
     fn pattern(word: &str) -> Pattern {

@@ -14,7 +14,7 @@ use crate::refusal::Refusal;
 use crate::rows::RoomRole::{self, Banned, Invited, Member};
 use crate::scripts::seeds;
 use crate::space::Retention;
-use rand::Rng;
+use rand::RngExt;
 use rand::seq::IndexedRandom;
 
 const WEST: usize = 0;

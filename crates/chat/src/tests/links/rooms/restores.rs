@@ -13,7 +13,7 @@ use crate::name::UserName;
 use crate::rows::RoomRole::{Invited, Member};
 use crate::scripts::seeds;
 use bytes::Bytes;
-use rand::Rng;
+use rand::RngExt;
 
 fn founded(number: u8, format: Format) -> Cluster {
     let mut cluster = Cluster::founded(number, 1);

@@ -6,7 +6,7 @@ use crate::links::{LinkFeatures, Stop};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::scripts::seeds;
-use rand::Rng;
+use rand::RngExt;
 
 fn change(cluster: &mut Cluster, number: u64, action: UserAction) -> Result<(), Refusal> {
     let user = cluster.user(number);
