@@ -11,6 +11,7 @@ pub mod time;
 pub mod units;
 
 use std::borrow::Cow;
+use unicode_normalization::char::is_combining_mark;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthChar;
 
@@ -89,8 +90,16 @@ pub fn printable_json(json: &str) -> Cow<'_, str> {
 /// [`printable`] would replace, joiners, and marks beyond [`MARKS`] become escapes such as
 /// `\u{202e}`.
 pub fn literal(text: &str) -> String {
-    let text = text.escape_debug().to_string();
-    escaped(&text, |out, c| out.extend(c.escape_unicode())).into_owned()
+    let mut quoted = String::with_capacity(text.len());
+    for c in text.chars() {
+        // Rust escapes combining marks too, which would make Hindi or Thai unreadable.
+        if is_combining_mark(c) && !quoted.is_empty() {
+            quoted.push(c);
+        } else {
+            quoted.extend(c.escape_debug());
+        }
+    }
+    escaped(&quoted, |out, c| out.extend(c.escape_unicode())).into_owned()
 }
 
 /// Copies `text`, and calls `escape` for each character that is unsafe to display.

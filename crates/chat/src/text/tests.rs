@@ -177,6 +177,8 @@ fn json_and_literals_lose_nothing_and_act_on_nothing() {
     );
     assert!(matches!(printable_json("{\n  \"a\": \"ü\"\n}"), Cow::Borrowed(_)));
     assert_eq!(literal("a\"\\b\n\u{202e}\u{200d}é日"), "a\\\"\\\\b\\n\\u{202e}\\u{200d}é日");
+    assert_eq!(literal("हिन्दी ที่นี่"), "हिन्दी ที่นี่");
+    assert_eq!(literal("\u{301}e\u{301}"), "\\u{301}e\u{301}");
     let tower = format!("z{}", "\u{30d}".repeat(MARKS + 1));
     assert_eq!(literal(&tower), format!("z{}\\u{{30d}}", "\u{30d}".repeat(MARKS)));
 }
