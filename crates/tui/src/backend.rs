@@ -3,7 +3,7 @@
 
 use crossterm::terminal;
 use ratatui::backend::{Backend, ClearType, CrosstermBackend, WindowSize};
-use ratatui::buffer::Cell;
+use ratatui::buffer::{Cell, CellWidth};
 use ratatui::layout::{Position, Size};
 use std::io::{self, Write};
 
@@ -28,6 +28,18 @@ impl<W: Write> QuietBackend<W> {
     }
 }
 
+/// ratatui clears the second column of an emoji such as `❤️` by writing a space after it. Where the
+/// terminal has already advanced two columns, that shifts the rest of the row. With the space first,
+/// the cursor is positioned explicitly for the emoji and for what follows it.
+fn clear_before_drawing(cells: &mut [(u16, u16, &Cell)]) {
+    for at in 1..cells.len() {
+        let ((x, y, cell), (next_x, next_y, _)) = (cells[at - 1], cells[at]);
+        if next_y == y && (x..x.saturating_add(cell.cell_width())).contains(&next_x) {
+            cells.swap(at - 1, at);
+        }
+    }
+}
+
 impl<W: Write> Backend for QuietBackend<W> {
     type Error = io::Error;
 
@@ -35,12 +47,13 @@ impl<W: Write> Backend for QuietBackend<W> {
     where
         I: Iterator<Item = (u16, u16, &'a Cell)>,
     {
-        let mut cells = content.peekable();
-        if cells.peek().is_none() {
+        let mut cells: Vec<_> = content.collect();
+        if cells.is_empty() {
             return Ok(());
         }
+        clear_before_drawing(&mut cells);
         self.cursor = None;
-        self.inner.draw(cells)
+        self.inner.draw(cells.into_iter())
     }
 
     fn hide_cursor(&mut self) -> io::Result<()> {
@@ -148,6 +161,14 @@ mod tests {
             assert!(!written[0].is_empty());
             assert_eq!(written[2..], ["", ""], "{row}");
         }
+    }
+
+    #[test]
+    fn an_emoji_with_a_variation_selector_does_not_shift_its_row() {
+        let mut terminal = vt100::Parser::default();
+        terminal.process(written(&["abcdefgh", "a❤\u{fe0f}bcdef"]).concat().as_bytes());
+        assert_eq!(terminal.screen().contents().trim_end(), "a❤\u{fe0f}bcdef");
+        assert_eq!(terminal.screen().cell(0, 3).unwrap().contents(), "b");
     }
 
     /// Some terminals draw the vowel signs of `दुनिया` in extra cells, which the next frame must
