@@ -19,6 +19,16 @@ pub fn new_push_key() -> io::Result<Vec<u8>> {
     new_key(|random| EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, random))
 }
 
+/// A new key for a certificate that browsers or an ACME authority check. It is P-256, because the
+/// library's default, P-384, makes handshakes slower.
+///
+/// # Errors
+/// The system's random number generator fails.
+#[expect(clippy::disallowed_methods, reason = "no simulated server makes these keys")]
+pub fn new_web_key() -> Result<rcgen::KeyPair, rcgen::Error> {
+    rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
 /// A simulation cannot repeat its bytes, so there they must decide nothing, not even a length.
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 pub(crate) fn system_random() -> SystemRandom {

@@ -4,9 +4,10 @@ use super::directory::Directory;
 use super::error::AcmeError;
 use super::issued::{Issued, title};
 use super::retries::Retries;
+use crate::keygen::new_web_key;
 use futures::future::{BoxFuture, FutureExt};
 use instant_acme::{AuthorizationStatus, ChallengeStatus, ChallengeType, OrderStatus, RetryPolicy};
-use rcgen::{CertificateParams, DistinguishedName, KeyPair};
+use rcgen::{CertificateParams, DistinguishedName};
 use rustchat_wire::peer::challenges::Challenge;
 use std::time::Duration;
 
@@ -95,9 +96,8 @@ impl Order {
     }
 
     /// Gets the certificate, for a new key.
-    #[expect(clippy::disallowed_methods, reason = "authorities need ECDSA, and none is simulated")]
     pub async fn finish(mut self) -> Result<Issued, AcmeError> {
-        let key = KeyPair::generate()?;
+        let key = new_web_key()?;
         let mut params = CertificateParams::new(self.names.clone())?;
         params.distinguished_name = DistinguishedName::new();
         let request = params.serialize_request(&key)?;

@@ -1,7 +1,8 @@
 //! The ACME challenges that a port answers at the moment (TLS-ALPN-01, RFC 8737).
 
+use crate::keygen::new_web_key;
 use parking_lot::Mutex;
-use rcgen::{CertificateParams, CustomExtension, KeyPair};
+use rcgen::{CertificateParams, CustomExtension};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_wire::peer::challenges::{Challenge, ChallengeOffer};
@@ -61,9 +62,8 @@ impl Challenges {
 }
 
 /// A copy of `usual` that answers the challenge.
-#[expect(clippy::disallowed_methods, reason = "authorities need ECDSA, and none is simulated")]
 pub(super) fn answering(challenge: Challenge, usual: &ServerConfig) -> io::Result<ServerConfig> {
-    let key = KeyPair::generate().map_err(io::Error::other)?;
+    let key = new_web_key().map_err(io::Error::other)?;
     let mut params = CertificateParams::new([challenge.name]).map_err(io::Error::other)?;
     params.custom_extensions.push(CustomExtension::new_acme_identifier(&challenge.digest));
     let certificate = params.self_signed(&key).map_err(io::Error::other)?;

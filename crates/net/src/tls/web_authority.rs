@@ -3,6 +3,7 @@
 
 use super::authority::{AUTHORITY_DAYS, CERTIFICATE_TAG, KEY_TAG, failed, named};
 use super::{KeysError, date, file};
+use crate::keygen::new_web_key;
 use pem::Pem;
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
@@ -112,7 +113,7 @@ pub fn issue(
 
     let issuer = Issuer::from_ca_cert_der(&authority.as_slice().into(), key).map_err(failed)?;
     let params = server_params(cluster, &hosts, now)?;
-    let pair = new_key()?;
+    let pair = new_web_key().map_err(failed)?;
     let certificate = params.signed_by(&pair, &issuer).map_err(failed)?;
     let digest = ring::digest::digest(&ring::digest::SHA256, &authority);
     let octets: Vec<_> = digest.as_ref().iter().map(|byte| format!("{byte:02X}")).collect();
@@ -141,7 +142,7 @@ fn make_authority(
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     params.name_constraints = Some(constraints(hosts));
-    let pair = new_key()?;
+    let pair = new_web_key().map_err(failed)?;
     let certificate = params.self_signed(&pair).map_err(failed)?;
     // The certificate comes last, since it marks the authority as made.
     file::replace(&dir.join(KEY_FILE), &pair.serialize_pem())?;
@@ -184,11 +185,6 @@ fn server_params(
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     params.use_authority_key_identifier_extension = true;
     Ok(params)
-}
-
-#[expect(clippy::disallowed_methods, reason = "P-256; no simulated server makes these keys")]
-fn new_key() -> Result<KeyPair, KeysError> {
-    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(failed)
 }
 
 /// The hosts that a server's certificate is for, or to which an authority's is constrained.

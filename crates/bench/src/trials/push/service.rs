@@ -8,6 +8,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use rustchat_chat::push::{Endpoint, PushKind, Secret};
+use rustchat_net::keygen::new_web_key;
 use rustchat_net::socket::{self, TcpListener, TcpStream};
 use rustchat_net::tls::{PublicCertificate, Server};
 use rustchat_os::priority::lower_priority_moderately;
@@ -39,8 +40,9 @@ impl Service {
     /// # Errors
     /// The file cannot be written, or there is no free port.
     pub fn start(roots: &Path) -> anyhow::Result<Self> {
-        let issued = rcgen::generate_simple_self_signed([Ipv4Addr::LOCALHOST.to_string()])?;
-        std::fs::write(roots, issued.cert.pem() + &issued.signing_key.serialize_pem())?;
+        let key = new_web_key()?;
+        let names = rcgen::CertificateParams::new([Ipv4Addr::LOCALHOST.to_string()])?;
+        std::fs::write(roots, names.self_signed(&key)?.pem() + &key.serialize_pem())?;
         let certificate = PublicCertificate::new(roots.into(), roots.into());
         certificate.load(SystemTime::now())?;
         let tls = Arc::new(Server::public(Arc::new(certificate))?);
@@ -56,7 +58,7 @@ impl Service {
         Ok(Endpoint {
             kind: PushKind::Web,
             url: Secret(format!("https://{}/{number}", self.address)),
-            public_key: rcgen::KeyPair::generate()?.public_key_raw().to_vec(),
+            public_key: new_web_key()?.public_key_raw().to_vec(),
             auth: Secret(rand::random::<[u8; 16]>().to_vec()),
             page: "https://chat.example".to_owned(),
             with_text: true,

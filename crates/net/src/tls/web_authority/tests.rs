@@ -36,7 +36,7 @@ fn a_stolen_key_certifies_no_other_host() {
         let issuer = Issuer::from_ca_cert_der(&authority(dir).into(), key).unwrap();
         for host in [own, "bank.example", "mychat.example", "10.0.0.2", "fd00::2"] {
             let params = server_params("west", &hosts(&[host]), system_time()).unwrap();
-            let forged = params.signed_by(&new_key().unwrap(), &issuer).unwrap();
+            let forged = params.signed_by(&new_web_key().unwrap(), &issuer).unwrap();
             assert_eq!(is_trusted(dir, forged.der(), host), host == own, "{host} by {own}");
         }
     }
