@@ -128,7 +128,9 @@ async def main(address: str, password: str, *users: str) -> None:
     sessions = await asyncio.gather(*map(connect, users))
     print("ready", flush=True)
     for line in sys.stdin:
-        results = await asyncio.gather(*map(Session.search, sessions, json.loads(line), strict=False))
+        results = await asyncio.gather(
+            *map(Session.search, sessions, json.loads(line), strict=False)
+        )
         print(json.dumps(results), flush=True)
 
 
