@@ -60,6 +60,8 @@ pub(crate) struct Printer {
     paging: PrintedPaging,
     /// The last question about overdue messages.
     overdue: Option<String>,
+    /// How many messages the servers have rejected, also in earlier runs.
+    rejected: Debounced<usize>,
     /// The last line about reading the open room without having joined it.
     preview: Option<String>,
     connection: Debounced<String>,
@@ -203,6 +205,7 @@ impl Printer {
             out.extend(overdue.clone());
             self.overdue = overdue;
         }
+        self.report_rejected(model, &mut out);
         self.paging.print(model, &mut out);
         self.tray.print(model, &mut out);
         let draft = model.editor().text();
@@ -220,8 +223,20 @@ impl Printer {
     pub(crate) fn next_update_in(&self, model: &Model) -> Option<u64> {
         let waits = self.connection.next.is_some()
             || self.state.next.is_some()
+            || self.rejected.next.is_some()
             || self.tray.uploads.next.is_some();
         if waits { Some(TICK_MS) } else { model.next_update_in() }
+    }
+
+    /// Prints what the screen's status bar counts. Overdue messages have their own question.
+    fn report_rejected(&mut self, model: &Model, out: &mut Vec<String>) {
+        let pending = model.chats.iter().flat_map(|chat| chat.own.pending.values());
+        let count = pending.filter(|it| it.refused.is_some() && !it.is_overdue).count();
+        // A message to a mistyped name is rejected only until it has returned to the input.
+        let after_ms = if count == 0 { 0 } else { STATE_MS };
+        if let Some(count @ 1..) = self.rejected.report(count, model.now_ms, after_ms) {
+            out.push(format!("Messages not sent: {count}. /queue lets you send or discard them"));
+        }
     }
 
     /// A hint about the pending draft.
@@ -242,12 +257,14 @@ impl Printer {
         let search = self.search;
         let paging = self.paging;
         let overdue = self.overdue.take();
+        let rejected = std::mem::take(&mut self.rejected);
         *self = Self {
             open: model.chats.open_key(),
             connection,
             search,
             paging,
             overdue,
+            rejected,
             ..Self::default()
         };
         let Some(chat) = model.chats.current() else {

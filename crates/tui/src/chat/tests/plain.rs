@@ -394,3 +394,24 @@ fn options_set_the_toggles_and_an_unjoined_room_is_read_in_order() {
     output.bench.answer::<requests::History>(Ok(vec![posted(2, &["meanwhile"])]));
     assert_eq!(output.lines(), ["bob: meanwhile", "bob: welcome"]);
 }
+
+#[test]
+fn a_message_that_was_rejected_in_an_earlier_run_is_reported_once() {
+    let mut earlier = Bench::new(80, 24, 0);
+    earlier.queue(1, 1, "restart db2 now");
+    let mut output = PlainOutput::new(0);
+    output.bench.waiting = earlier.waiting;
+    output.bench.waiting[0].state = WaitingState::Failed(Refusal::NotAllowed);
+    output.bench.report_waiting();
+
+    let mut lines = output.lines();
+    lines.extend(output.after(1_000));
+    lines.extend(output.line("/switch bob"));
+    lines.extend(output.after(1_000));
+    let report = "Messages not sent: 1. /queue lets you send or discard them";
+    assert_eq!(lines.iter().filter(|line| *line == report).count(), 1, "{lines:?}");
+
+    output.line("/queue");
+    output.line("/queue send 1");
+    output.bench.assert_requested(&requests::Retry(vec![LocalId(1)]));
+}
