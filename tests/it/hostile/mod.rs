@@ -79,7 +79,8 @@ impl vt100::Callbacks for TerminalActions {
 fn only_own(screen: &Terminal) {
     let written = terminal::without_own(&screen.written());
     assert_eq!(terminal::screen(&written), Ok(()));
-    let (rows, cols) = (<vt100::Parser>::DEFAULT_ROWS, <vt100::Parser>::DEFAULT_COLS);
+    let rows = <vt100::Parser>::DEFAULT_ROWS;
+    let cols = <vt100::Parser>::DEFAULT_COLS;
     let mut parser = vt100::Parser::new_with_callbacks(rows, cols, 0, TerminalActions::default());
     parser.process(&written);
     assert_eq!(parser.callbacks().0, [""; 0]);
