@@ -436,6 +436,40 @@ test("a registration whose answer is lost still shows its recovery codes", async
   await isLoggedIn(phone, "carol");
 });
 
+/** Runs in the page. It is drawn whenever a socket closes, as a late frame may do by chance. */
+function drawWhenSocketsClose() {
+  window.requestAnimationFrame = (draw) => queueMicrotask(draw);
+  window.WebSocket = class extends WebSocket {
+    close() {
+      super.close();
+      // A busy form ignores this, but is drawn again.
+      document.querySelector(".login [name=submit][aria-disabled=true]")?.click();
+    }
+  };
+}
+
+/** Runs in the page. Submits the code once, as soon as there is a field for it. */
+function autofill(code) {
+  const observer = new MutationObserver(() => {
+    const input = document.querySelector("input[name=code]");
+    if (!input) return;
+    observer.disconnect();
+    input.value = code;
+    input.form.requestSubmit();
+  });
+  observer.observe(document.body, { childList: true, subtree: true });
+}
+
+test("a password manager can submit the code as soon as its field appears", async (t) => {
+  const cluster = await start(t);
+  const { codes } = await enrol(await Tab.join(t, cluster, "alice"), cluster);
+  const before = (page) => page.evaluateOnNewDocument(drawWhenSocketsClose);
+  const phone = await visit(t, cluster.url(1), { before });
+  await phone.page.evaluate(autofill, codes[0]);
+  await phone.logIn("alice");
+  await isLoggedIn(phone);
+});
+
 test("a known browser needs no code after a restore, and is told of a reset", async (t) => {
   const cluster = await start(t);
   const alice = await Tab.join(t, cluster, "alice");

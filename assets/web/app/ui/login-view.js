@@ -67,6 +67,8 @@ export class LoginView {
   #copy = copyChoice();
   /** Takes the place of the fields once a server has asked for a code. @type {FactorStep | undefined} */
   #step;
+  /** Waits for the end of the attempt, since a busy form ignores a code. @type {FactorStep | undefined} */
+  #nextStep;
   /** Those of a factor that this login has enrolled. @type {string[] | undefined} */
   #recoveryCodes;
   #fields = h("div", { class: "fields" });
@@ -112,7 +114,7 @@ export class LoginView {
     const link = fragment();
     this.#mode = link.has("device") ? "link" : link.has("invite") ? "register" : "password";
     this.#tried = undefined;
-    this.#step = undefined;
+    this.#dropStep();
     this.#mistake = "";
     this.#invite.value = link.get("invite") ?? "";
     if (hasPasswordLink()) {
@@ -134,7 +136,7 @@ export class LoginView {
   end(model) {
     model.unsavedRecoveryCodes = this.#recoveryCodes;
     this.#recoveryCodes = undefined;
-    this.#step = undefined;
+    this.#dropStep();
     this.#password.value = "";
     this.#name.value = "";
     this.#newPassword.clear();
@@ -144,6 +146,10 @@ export class LoginView {
   draw() {
     const mode = this.#mode;
     const isBusy = this.#isBusy();
+    if (this.#nextStep && !isBusy) {
+      this.#step = this.#nextStep;
+      this.#nextStep = undefined;
+    }
     const needsCode = !fragment().get("invite");
     // Another tab has taken the connection, which has ended the login.
     if (this.#isAsking && !isBusy) closeDialogs();
@@ -209,6 +215,11 @@ export class LoginView {
     );
   }
 
+  #dropStep() {
+    this.#step = undefined;
+    this.#nextStep = undefined;
+  }
+
   #focusFirst() {
     if (this.#step) return this.#step.focus();
     const all = [...this.#fields.querySelectorAll("input")];
@@ -249,7 +260,7 @@ export class LoginView {
 
   /** @param {keyof typeof TEXTS} mode */
   #switchTo(mode) {
-    this.#step = undefined;
+    this.#dropStep();
     this.#mode = mode;
     this.#mistake = "";
     this.#chat.onChange();
@@ -274,7 +285,7 @@ export class LoginView {
       mayReplace: this.#mayReplace,
       keepsCopy: this.#copy.input.checked,
       listener: {
-        onNeeded: (offer) => (this.#step = new FactorStep(offer)),
+        onNeeded: (offer) => (this.#nextStep = new FactorStep(offer)),
         onAccepted: () => (this.#recoveryCodes = step?.offer?.recoveryCodes),
       },
     });
