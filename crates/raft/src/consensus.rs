@@ -10,6 +10,7 @@ use super::speed::Speed;
 use super::state_machine::{Applied, StateMachine};
 use super::type_config::{RaftStoredMembership, TypeConfig};
 use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::metrics::RaftServerMetrics;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{NodeId, RaftId};
@@ -23,6 +24,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
+
+/// The vote, the leader and the membership; `None` until openraft runs.
+pub(super) type RaftRole = Option<RaftServerMetrics<TypeConfig>>;
 
 /// Who leads, and so where proposals and reads go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +52,7 @@ pub(super) struct Consensus {
     mesh: Mutex<Option<Mesh>>,
     raft: OnceLock<Raft>,
     running: watch::Sender<bool>,
+    role: watch::Sender<RaftRole>,
 }
 
 impl Consensus {
@@ -61,6 +66,7 @@ impl Consensus {
             mesh: Mutex::new(None),
             raft: OnceLock::new(),
             running: watch::Sender::new(false),
+            role: watch::Sender::new(None),
             config,
         }
     }
@@ -110,6 +116,18 @@ impl Consensus {
         let mut running = self.running.subscribe();
         running.wait_for(|runs| *runs).await.ok()?;
         self.raft()
+    }
+
+    /// Changes with the vote, the leader or the membership. openraft's own channel for these also
+    /// changes with every request from the leader.
+    pub(super) fn watch_role(&self) -> watch::Receiver<RaftRole> {
+        self.role.subscribe()
+    }
+
+    pub(super) fn publish_role(&self, metrics: &RaftServerMetrics<TypeConfig>) {
+        let mut current = metrics.clone();
+        current.last_leader_contact = None;
+        self.role.send_if_modified(|role| role.replace(current) != *role);
     }
 
     pub(super) fn metrics(&self) -> Option<RaftMetrics<TypeConfig>> {
@@ -313,8 +331,7 @@ impl Consensus {
 
     /// The effective membership, committed or not.
     pub(super) fn membership(&self) -> Option<Arc<RaftStoredMembership>> {
-        // Reads the watch channel that `handshake::review` waits on, because openraft's other
-        // channels may lag behind it.
+        // Reads the source of `watch_role`, because openraft's other channels may lag behind it.
         let metrics = self.raft()?.server_metrics();
         let membership = Arc::clone(&metrics.borrow_watched().membership_config);
         Some(membership)

@@ -10,7 +10,6 @@ use super::peer_checks::PeerChecks;
 use super::snapshot_source::SnapshotSource;
 use super::state_machine::Applied;
 use super::stop::StopSignal;
-use super::voter_logs::VoterLogs;
 use rustchat_store::Store;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::{Notify, watch};
@@ -32,7 +31,6 @@ pub(super) struct NodeContext {
     pub conditions: Arc<Conditions>,
     pub peer_checks: Arc<PeerChecks>,
     pub log_size: Arc<LogSize>,
-    pub voter_logs: VoterLogs,
     pub trial_writes: TrialWrites,
     pub snapshot_source: OnceLock<Box<dyn SnapshotSource>>,
 }
@@ -52,7 +50,6 @@ impl NodeContext {
             conditions: Arc::new(Conditions::new(Arc::clone(&consensus), Arc::clone(&store) as _)),
             peer_checks: Arc::new(PeerChecks::new(Arc::clone(&consensus))),
             log_size: Arc::new(log_size),
-            voter_logs: VoterLogs::default(),
             trial_writes: TrialWrites::default(),
             snapshot_source: OnceLock::new(),
             consensus,

@@ -173,7 +173,8 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
     let Some(mesh) = ctx.consensus.mesh() else { return };
     let Some(raft) = ctx.consensus.wait_for_raft().await else { return };
     let mut peers = mesh.peers();
-    let mut metrics = raft.server_metrics();
+    let mut role = ctx.consensus.watch_role();
+    let metrics = raft.server_metrics();
     let mut before = None;
     let mut judged = true;
     let mut forget = None;
@@ -206,7 +207,7 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
         let removed_deadline = ctx.peer_checks.removed_peer_deadline();
         tokio::select! {
             changed = peers.changed() => if changed.is_err() { return },
-            changed = metrics.changed() => if changed.is_err() { return },
+            changed = role.changed() => if changed.is_err() { return },
             () = tokio::time::sleep_until(removed_deadline), if !judged => {
                 judged = true;
                 mesh.recheck();

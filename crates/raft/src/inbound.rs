@@ -3,6 +3,7 @@
 
 use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
+use super::election::HEARTBEAT_MS;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::membership_requests::MembershipRequests;
 use super::peers::Handler;
@@ -16,9 +17,9 @@ use super::type_config::{self, plain_id, plain_vote};
 use super::{intake, orders, trial_commit};
 use async_trait::async_trait;
 use bytes::Bytes;
+use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest,
-    VoteRequest,
+    AppendEntriesRequest, TransferLeaderError, TransferLeaderRequest, VoteRequest,
 };
 use rustchat_chat::ids::NodeId;
 use rustchat_store::disk::COPIES_ON_DISK;
@@ -111,7 +112,12 @@ impl Inbound {
         bytes == 0 || conditions.admit(disk, needed, intake::floor(disk))
     }
 
-    async fn append(&self, payload: Bytes) -> Reply {
+    /// Whether a write to the log has been in progress for longer than a heartbeat's deadline.
+    fn is_log_stalled(&self) -> bool {
+        self.ctx.consensus.speed.writes.pending() > Duration::from_millis(HEARTBEAT_MS)
+    }
+
+    async fn append(&self, kind: MessageKind, payload: Bytes) -> Reply {
         let mut append = Append::decode(payload)?;
         if append.entries.is_empty() && self.ctx.conditions.blocks_log() {
             return Err(NoReply::NotReady);
@@ -140,15 +146,15 @@ impl Inbound {
             .map_err(|_| NoReply::Stopped)?;
         let answer = match answer {
             // After an answer without progress, the leader would send the entries again at once.
-            AppendEntriesResponse::Success if is_cut => {
-                AppendAnswer::Partial(Some(last.ok_or(NoReply::NotReady)?))
+            Ok(_) if is_cut => AppendAnswer::Partial(Some(last.ok_or(NoReply::NotReady)?)),
+            // A server whose disk hangs must not count towards the leader's majority, or the leader
+            // would report that all is well while it commits nothing. Quorum reads need no disk, and
+            // name no entry.
+            Ok(Some(_)) if kind == MessageKind::Heartbeat && self.is_log_stalled() => {
+                return Err(NoReply::NotReady);
             }
-            AppendEntriesResponse::Success => AppendAnswer::Success,
-            AppendEntriesResponse::PartialSuccess(id) => {
-                AppendAnswer::Partial(id.as_ref().map(plain_id))
-            }
-            AppendEntriesResponse::Conflict => AppendAnswer::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => AppendAnswer::HigherVote(plain_vote(&vote)),
+            Ok(_) => AppendAnswer::Success,
+            Err(error) => type_config::plain_rejection(error),
         };
         Ok(answer.encode())
     }
@@ -164,9 +170,12 @@ impl Inbound {
         }
         let mut request =
             VoteRequest::new(type_config::vote(ask.vote), ask.last.map(type_config::log_id));
-        // openraft would reject all candidates until its own, much longer lease has expired.
+        // openraft would reject all candidates until its own, much longer lease has expired. It skips
+        // the lease for a transfer from the leader that it follows.
         let has_given_up = self.ctx.consensus.has_given_up();
-        request.leadership_transfer = ask.transfer || has_given_up;
+        if ask.transfer || has_given_up {
+            request.leadership_transfer_from = Some(raft.metrics().borrow_watched().vote);
+        }
         let is_pre_vote = kind == MessageKind::PreVote;
         let answer =
             if is_pre_vote { raft.pre_vote(request).await } else { raft.vote(request).await };
@@ -307,7 +316,7 @@ impl Inbound {
         match kind {
             // If one had to yield to the scheduler, later ones could reach openraft before it.
             MessageKind::Append | MessageKind::Heartbeat => {
-                unconstrained(self.append(payload)).await
+                unconstrained(self.append(kind, payload)).await
             }
             MessageKind::Vote | MessageKind::PreVote => self.vote(from, kind, payload).await,
             MessageKind::TransferLeader => self.transfer(from, payload).await,

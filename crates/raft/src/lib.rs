@@ -70,7 +70,6 @@ mod tests;
 mod timing;
 mod trial_commit;
 mod type_config;
-mod voter_logs;
 
 pub use config::{Founders, RaftConfig};
 pub use errors::{ReadError, StartError, StopReason, SubmitError};

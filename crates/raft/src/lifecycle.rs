@@ -57,7 +57,7 @@ fn settings(name: &str) -> Config {
         api_channel_size: Some(4096),
         broadcast_submitted_on_append: Some(true),
         removed_leader_step_down: StepDownPolicy::After(1500),
-        backoff: "100ms 200ms ..1s".to_owned(),
+        backoff: Some("100ms 200ms ..1s".to_owned()),
         ..Config::default()
     }
 }
@@ -231,12 +231,14 @@ pub(super) async fn watch_refusals(mesh: Mesh, stop: StopSignal) {
     }
 }
 
-/// Stops the node when openraft has ended on its own.
+/// Publishes openraft's role, and stops the node when openraft has ended on its own.
 pub(super) async fn watch_raft(consensus: Arc<Consensus>, stop: StopSignal) {
     let Some(raft) = consensus.wait_for_raft().await else { return };
-    // This channel is closed at the end, and does not change with every entry.
-    let mut role = raft.server_metrics();
-    while role.changed().await.is_ok() {}
+    // This channel is closed at the end.
+    let mut metrics = raft.server_metrics();
+    while metrics.changed().await.is_ok() {
+        consensus.publish_role(&metrics.borrow_watched());
+    }
     let why = match &raft.metrics().borrow_watched().running_state {
         Ok(()) => "Raft has stopped".to_owned(),
         Err(error) => format!("Raft has stopped: {error}"),

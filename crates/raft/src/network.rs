@@ -18,7 +18,7 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use rustchat_chat::ids::{NodeId, RaftId};
@@ -115,22 +115,7 @@ impl Peer {
             .map(|answer| answer.map_err(rpc_error))
     }
 
-    /// The answer to a request, if the member's vote has shown that it has some of the entries.
-    fn known_answer(
-        &self,
-        rpc: &AppendEntriesRequest<TypeConfig>,
-    ) -> Option<AppendEntriesResponse<TypeConfig>> {
-        let term = plain_vote(&rpc.vote).term;
-        let entries = rpc.entries.iter().map(|entry| plain_id(&entry.log_id));
-        let applied = self.ctx.consensus.applied.last();
-        let held = self.ctx.voter_logs.last_held(term, self.target, entries, applied)?;
-        Some(AppendEntriesResponse::PartialSuccess(Some(type_config::log_id(held))))
-    }
-
     fn append(&self, rpc: &AppendEntriesRequest<TypeConfig>, option: &RPCOption) -> AppendCall {
-        if let Some(answer) = self.known_answer(rpc) {
-            return OpenCall::ended(Ok(answer));
-        }
         let payload = encode(rpc);
         let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
         let append_time = APPEND_TIME + self.ctx.consensus.disk_slack();
@@ -145,17 +130,12 @@ impl Peer {
             }
             _ => append_time,
         };
-        self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).map(|answer| {
-            Ok(match AppendAnswer::decode(answer?).map_err(malformed)? {
-                AppendAnswer::Success => AppendEntriesResponse::Success,
-                AppendAnswer::Partial(id) => {
-                    AppendEntriesResponse::PartialSuccess(id.map(type_config::log_id))
-                }
-                AppendAnswer::Conflict => AppendEntriesResponse::Conflict,
-                AppendAnswer::HigherVote(vote) => {
-                    AppendEntriesResponse::HigherVote(type_config::vote(vote))
-                }
-            })
+        let prev = rpc.prev_log_id;
+        let last = rpc.last_log_id();
+        self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).map(move |answer| {
+            let answer = AppendAnswer::decode(answer?).map_err(malformed)?;
+            type_config::append_result(answer, prev, last)
+                .ok_or_else(|| unreachable("it reports a conflict before the first entry"))
         })
     }
 
@@ -171,7 +151,7 @@ impl Peer {
         let ask = AskVote {
             vote: plain_vote(&request.vote),
             last: request.last_log_id.as_ref().map(plain_id),
-            transfer: request.leadership_transfer,
+            transfer: request.leadership_transfer_from.is_some(),
         };
         let events = &self.ctx.events;
         let term = ask.vote.term;
@@ -204,12 +184,6 @@ impl Peer {
             events.refused(refusal);
         }
         let answer = answer?;
-        if !pre
-            && answer.granted
-            && let Some(last) = answer.last
-        {
-            self.ctx.voter_logs.record(term, self.target, last);
-        }
         let last = answer.last.map(type_config::log_id);
         let granted = answer.granted && !(pre && self.ctx.consensus.withdraws());
         Ok(VoteResponse::new(type_config::vote(answer.vote), last, granted))
@@ -242,7 +216,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         self.append(&rpc, &option).answer.await
     }
 

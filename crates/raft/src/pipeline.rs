@@ -5,16 +5,13 @@ use super::type_config::{RaftLogId, TypeConfig};
 use futures::{Stream, StreamExt as _, stream};
 use openraft::base::BoxStream;
 use openraft::errors::RPCError;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult,
-};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use rustchat_chat::limits::PEER_APPENDS;
 
 type Request = AppendEntriesRequest<TypeConfig>;
-type Report = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Report = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
-pub(super) type AppendCall =
-    OpenCall<Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>>>;
+pub(super) type AppendCall = OpenCall<Report>;
 /// The answers to a stream of requests, in order.
 pub(super) type AppendResults<'s> = BoxStream<'s, Report>;
 
@@ -37,8 +34,7 @@ struct Pipeline<S, A, T> {
 /// Stops at the first request that the follower did not accept in full; later ones are void.
 ///
 /// A request that only announces a commit goes to `tell`, which returns whether it was sent. Its
-/// answer would repeat that of the request before it. openraft takes that one for both, and may so
-/// date it up to a round trip too late. This is why `read_index` does not rely on openraft's times.
+/// answer would repeat that of the request before it, and openraft takes that one for both.
 pub(super) fn pipeline<'s>(
     requests: impl Stream<Item = Request> + Send + Unpin + 's,
     ask: impl Fn(&Request) -> AppendCall + Send + 's,
@@ -79,7 +75,7 @@ where
             Ok(Ok(accepted)) if *accepted == last => self.has_accepted = true,
             // A server that has just started may handle a later request first. Nothing is lost: the
             // stream ends, and openraft continues after the last accepted entry.
-            Ok(Err(StreamAppendError::Conflict(_))) if self.has_accepted => return None,
+            Ok(Err(AppendError::Conflict { .. })) if self.has_accepted => return None,
             _ => self.has_ended = true,
         }
         Some(report)
@@ -90,12 +86,8 @@ where
             return;
         }
         self.has_asked = true;
-        let prev = request.prev_log_id;
-        let last = request.entries.last().map(|entry| entry.log_id).or(prev);
-        self.window.push((self.ask)(request).map(move |response| Answer {
-            last,
-            report: response.map(|response| response.into_stream_result(prev, last)),
-        }));
+        let last = request.last_log_id();
+        self.window.push((self.ask)(request).map(move |report| Answer { last, report }));
     }
 }
 
@@ -105,7 +97,7 @@ mod tests {
     use crate::type_config;
     use futures::FutureExt as _;
     use rustchat_chat::ids::{LogIndex, RaftId};
-    use rustchat_wire::raft::{Entry, Payload};
+    use rustchat_wire::raft::{AppendAnswer, Entry, Payload};
     use rustchat_wire::record::{LogId, Vote};
     use std::sync::atomic::{AtomicUsize, Ordering};
     use tokio_util::sync::CancellationToken;
@@ -126,19 +118,23 @@ mod tests {
         }
     }
 
+    fn report(request: &Request, answer: AppendAnswer) -> Report {
+        Ok(type_config::append_result(answer, request.prev_log_id, request.last_log_id()).unwrap())
+    }
+
     /// The reported indexes (`Err`: conflicts) if `answer` gets each request's previous index.
     fn reported(
         requests: Vec<AppendEntriesRequest<TypeConfig>>,
-        answer: fn(u64) -> AppendEntriesResponse<TypeConfig>,
+        answer: fn(u64) -> AppendAnswer,
     ) -> Vec<Result<u64, u64>> {
         let prev = |request: &AppendEntriesRequest<TypeConfig>| request.prev_log_id.unwrap().index;
-        let ask = |request: &_| OpenCall::ended(Ok(answer(prev(request))));
+        let ask = |request: &_| OpenCall::ended(report(request, answer(prev(request))));
         let answers = pipeline(stream::iter(requests), ask, |_| panic!("all have entries"));
         let answers = answers.collect::<Vec<_>>().now_or_never();
-        let index = |answer: Result<StreamAppendResult<TypeConfig>, _>| match answer.unwrap() {
+        let index = |answer: Report| match answer.unwrap() {
             Ok(accepted) => Ok(accepted.unwrap().index),
-            Err(StreamAppendError::Conflict(at)) => Err(at.index),
-            Err(StreamAppendError::HigherVote(_)) => Err(u64::MAX),
+            Err(AppendError::Conflict { log_id, .. }) => Err(log_id.index),
+            Err(AppendError::HigherVote(_)) => Err(u64::MAX),
         };
         answers.unwrap().into_iter().map(index).collect()
     }
@@ -146,10 +142,11 @@ mod tests {
     #[test]
     fn an_announced_commit_does_not_delay_the_answer_before_it() {
         let arrival = CancellationToken::new();
-        let ask = |_: &_| {
+        let ask = |request: &_| {
+            let success = report(request, AppendAnswer::Success);
             let answer = arrival.clone().cancelled_owned().boxed();
             let call = OpenCall { answer, bytes: 0, round_trip: None };
-            call.map(|()| Ok(AppendEntriesResponse::Success))
+            call.map(|()| success)
         };
         let told = AtomicUsize::new(0);
         let tell = |_: &_| told.fetch_add(1, Ordering::Relaxed) == 0;
@@ -166,7 +163,7 @@ mod tests {
             let (requests, mut receiver) = tokio::sync::mpsc::channel(1);
             let told = AtomicUsize::new(0);
             let tell = |_: &_| told.fetch_add(1, Ordering::Relaxed) == 0 && is_connected;
-            let ask = |_: &_| OpenCall::ended(Ok(AppendEntriesResponse::Success));
+            let ask = |request: &_| OpenCall::ended(report(request, AppendAnswer::Success));
             let mut answers =
                 pipeline(stream::poll_fn(move |cx| receiver.poll_recv(cx)), ask, tell);
             let mut answer_to = |request| {
@@ -182,12 +179,13 @@ mod tests {
 
     #[test]
     fn replies_after_a_rejected_request_are_void() {
-        use AppendEntriesResponse::{Conflict, PartialSuccess, Success};
+        use AppendAnswer::{Conflict, Partial, Success};
         let requests = || vec![request(1, 3), request(3, 6), request(6, 7)];
-        assert_eq!(reported(requests(), |_| Conflict), [Err(1)]);
-        let partly = |prev| if prev == 3 { PartialSuccess(Some(id(5))) } else { Success };
+        assert_eq!(reported(requests(), |_| Conflict { hint: Vec::new() }), [Err(1)]);
+        let partly =
+            |prev| if prev == 3 { Partial(Some(type_config::plain_id(&id(5)))) } else { Success };
         assert_eq!(reported(requests(), partly), [Ok(3), Ok(5)]);
-        let late = |prev| if prev == 3 { Conflict } else { Success };
+        let late = |prev| if prev == 3 { Conflict { hint: Vec::new() } } else { Success };
         assert_eq!(reported(requests(), late), [Ok(3)], "it was only out of order");
     }
 

@@ -9,7 +9,6 @@ use super::node_status::NodeStatus;
 use super::speed_meter::SpeedMeter;
 use super::timing::millis;
 use super::type_config::{TypeConfig, index_or_zero};
-use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
@@ -38,9 +37,12 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     let mut history = LeaderHistory::default();
     let mut members = Vec::new();
     let mut meter = SpeedMeter::default();
+    let runtime = tokio::runtime::Handle::current().metrics();
+    let tasks = metrics::gauge!("rustchat_tasks", "runtime" => "consensus");
     loop {
-        let urgent = next_change(&ctx, |raft| raft.server_metrics());
-        let progress = next_change(&ctx, |raft| raft.metrics());
+        tasks.set(u32::try_from(runtime.num_alive_tasks()).unwrap_or(u32::MAX));
+        let urgent = next_urgent_change(&ctx);
+        let progress = next_progress(&ctx);
         ctx.conditions.update_disk_space();
         let mut now = current(&ctx);
         meter.update(&ctx, &now);
@@ -82,24 +84,31 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     }
 }
 
-/// Completes once these metrics of openraft, the connections or this node's part in elections have
-/// changed since this call.
-fn next_change<T: Send + Sync + 'static>(
-    ctx: &NodeContext,
-    metrics: fn(&Raft) -> WatchReceiverOf<TypeConfig, T>,
-) -> impl Future<Output = ()> {
-    let mut metrics = ctx.consensus.raft().map(metrics);
+/// Completes once the role, the connections or this node's part in elections have changed since this
+/// call.
+fn next_urgent_change(ctx: &NodeContext) -> impl Future<Output = ()> {
+    let mut role = ctx.consensus.watch_role();
     let peers = ctx.consensus.mesh().map(|mesh| mesh.peers());
+    async move {
+        tokio::select! {
+            Ok(()) = role.changed() => {}
+            Some(()) = async { peers?.changed().await.ok() } => {}
+            () = ctx.consensus.elections.status_changed.notified() => {}
+        }
+    }
+}
+
+/// Completes once any of openraft's metrics has changed since this call.
+fn next_progress(ctx: &NodeContext) -> impl Future<Output = ()> + use<> {
+    let mut metrics = ctx.consensus.raft().map(Raft::metrics);
     // openraft hands out clones of a receiver that nobody reads, so a clone starts with an unseen
     // value. Mark it as seen.
     if let Some(metrics) = &mut metrics {
         drop(metrics.borrow_and_update());
     }
     async move {
-        tokio::select! {
-            Some(()) = async { metrics?.changed().await.ok() } => {}
-            Some(()) = async { peers?.changed().await.ok() } => {}
-            () = ctx.consensus.elections.status_changed.notified() => {}
+        if async { metrics?.changed().await.ok() }.await.is_none() {
+            std::future::pending().await
         }
     }
 }

@@ -6,9 +6,10 @@ use bytes::Bytes;
 use openraft::alias;
 use openraft::impls::leader_id_std;
 use openraft::raft::responder::Responder;
+use openraft::raft::{AppendError, AppendResult, ConflictHint};
 use openraft::vote::RaftLeaderId;
 use rustchat_chat::ids::{LogIndex, RaftId};
-use rustchat_wire::raft::{Entry, Member, Membership, Payload};
+use rustchat_wire::raft::{AppendAnswer, Entry, Member, Membership, Payload};
 use rustchat_wire::record::{LogId, Vote};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -43,7 +44,9 @@ impl openraft::RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = leader_id_std::LeaderId<u64, RaftId>;
     type Vote = openraft::Vote<Self::LeaderId>;
-    type Payload = openraft::EntryPayload<LogData, RaftId, Member>;
+    type Membership = RaftMembership;
+    type MembershipEdit = openraft::ChangeMembers<RaftId, Member>;
+    type Payload = openraft::EntryPayload<LogData, RaftMembership>;
     type Entry = openraft::Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
     type Responder<T>
         = ProposalResponder<T>
@@ -53,7 +56,7 @@ impl openraft::RaftTypeConfig for TypeConfig {
         = openraft::impls::InlineBatch<T>
     where
         T: Send + 'static;
-    type AsyncRuntime = openraft::TokioRuntime;
+    type AsyncRuntime = openraft_rt_tokio::TokioRuntime;
     type ErrorSource = openraft::impls::BoxedErrorSource;
 }
 
@@ -149,4 +152,50 @@ pub(super) fn plain_entry(entry: &RaftEntry) -> Entry {
         openraft::EntryPayload::Membership(m) => Payload::Membership(plain_membership(m)),
     };
     Entry { id: plain_id(&entry.log_id), payload }
+}
+
+/// Converts the answer to a request with the entries after `prev` up to `last`. Returns `None` for a
+/// conflict without `prev`, which no server sends: every log matches at its beginning.
+pub(super) fn append_result(
+    answer: AppendAnswer,
+    prev: Option<RaftLogId>,
+    last: Option<RaftLogId>,
+) -> Option<AppendResult<TypeConfig>> {
+    Some(match answer {
+        AppendAnswer::Success => Ok(last),
+        AppendAnswer::Partial(id) => Ok(id.map(log_id)),
+        AppendAnswer::Conflict { hint } => {
+            // To openraft, an empty hint would mean an empty log.
+            let hint = (!hint.is_empty())
+                .then(|| ConflictHint::new(hint.into_iter().map(log_id).collect()));
+            Err(AppendError::Conflict { log_id: prev?, hint })
+        }
+        AppendAnswer::HigherVote(higher) => Err(AppendError::HigherVote(vote(higher))),
+    })
+}
+
+pub(super) fn plain_rejection(error: AppendError<TypeConfig>) -> AppendAnswer {
+    match error {
+        AppendError::Conflict { log_id: _, hint } => {
+            let ids = hint.iter().flat_map(|hint| &hint.log_ids);
+            AppendAnswer::Conflict { hint: ids.map(plain_id).collect() }
+        }
+        AppendError::HigherVote(vote) => AppendAnswer::HigherVote(plain_vote(&vote)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_conflict_keeps_its_hint_and_an_earlier_release_gives_none() {
+        let id = |term, index| LogId { term, index: LogIndex(index) };
+        let prev = Some(log_id(id(3, 9)));
+        let rejection = |hint| append_result(AppendAnswer::Conflict { hint }, prev, prev)?.err();
+        let hint = vec![id(1, 4), id(2, 7)];
+        let converted = rejection(hint.clone()).map(plain_rejection);
+        assert_eq!(converted, Some(AppendAnswer::Conflict { hint }));
+        assert!(matches!(rejection(Vec::new()), Some(AppendError::Conflict { hint: None, .. })));
+    }
 }

@@ -186,3 +186,22 @@ async fn a_node_without_its_lease_is_silent() {
     cluster.commit_text(leader, "after").await;
     cluster.agree().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
+async fn a_follower_whose_disk_hangs_does_not_complete_the_majority() {
+    let (mut cluster, stores) = cluster().await;
+    let leader = cluster.leader().await;
+    cluster.commit_text(leader, "before").await;
+    cluster.kill(cluster.follower().await).await;
+    let follower = cluster.follower().await;
+    stores[&follower].hold_syncs();
+    cluster.node(leader).submit(Bytes::from("waits"), 1).unwrap();
+    // The leader allows up to 12 s for the disks of a majority.
+    cluster
+        .until_within(3 * DEADLINE, leader, "the loss of its majority", |s| !s.leads_with_quorum)
+        .await;
+    stores[&follower].release_syncs();
+    cluster.commit_text(follower, "after").await;
+    cluster.stop_all().await;
+}

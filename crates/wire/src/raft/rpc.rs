@@ -27,8 +27,9 @@ pub enum AppendAnswer {
     Success,
     /// The log matches up to this entry.
     Partial(Option<LogId>),
-    /// `prev` is not in the log.
-    Conflict,
+    /// `prev` is not in the log. The hint names some entries of the log in ascending order, and ends
+    /// with the last. Servers before 0.5.0 send none.
+    Conflict { hint: Vec<LogId> },
     /// There is a newer leader or candidate.
     HigherVote(Vote),
 }
@@ -114,13 +115,13 @@ conversion!(bytes Append = pb::AppendRequest);
 
 impl AppendAnswer {
     pub fn encode(&self) -> Bytes {
-        let (result, vote, matching) = match self {
-            Self::Success => (1, None, None),
-            Self::Partial(id) => (2, None, *id),
-            Self::Conflict => (3, None, None),
-            Self::HigherVote(vote) => (4, Some(*vote), None),
-        };
-        convert::write(&pb::AppendAnswer { result, vote: vote.to_pb(), matching: matching.to_pb() })
+        let plain = |result| pb::AppendAnswer { result, ..Default::default() };
+        convert::write(&match self {
+            Self::Success => plain(1),
+            Self::Partial(id) => pb::AppendAnswer { matching: id.to_pb(), ..plain(2) },
+            Self::Conflict { hint } => pb::AppendAnswer { hint: hint.to_pb(), ..plain(3) },
+            Self::HigherVote(vote) => pb::AppendAnswer { vote: Some(vote.to_pb()), ..plain(4) },
+        })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
@@ -128,7 +129,7 @@ impl AppendAnswer {
         match m.result {
             1 => Ok(Self::Success),
             2 => Ok(Self::Partial(Option::from_pb(m.matching)?)),
-            3 => Ok(Self::Conflict),
+            3 => Ok(Self::Conflict { hint: Vec::from_pb(m.hint)? }),
             4 => Ok(Self::HigherVote(required::from_pb(m.vote, "vote")?)),
             _ => Err(WireError::Unknown("answer to an append")),
         }

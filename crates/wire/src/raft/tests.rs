@@ -92,7 +92,7 @@ fn all_messages_round_trip() {
         for answer in [
             AppendAnswer::Success,
             AppendAnswer::Partial(r.some_id()),
-            AppendAnswer::Conflict,
+            AppendAnswer::Conflict { hint: r.some_id().into_iter().chain(r.some_id()).collect() },
             AppendAnswer::HigherVote(r.vote()),
         ] {
             assert_eq!(AppendAnswer::decode(answer.encode()), Ok(answer), "{what}");
