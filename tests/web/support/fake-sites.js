@@ -21,7 +21,7 @@ const TURNS_PER_STEP = 12;
 const HANDSHAKES = 3;
 const MESSAGE_BYTES = 4096;
 
-const urlOf = (seat) => `https://server-${seat}.invalid`;
+export const urlOf = (seat) => `https://server-${seat}.invalid`;
 
 // The client of each test listens for as long as the page lives.
 setMaxListeners(Infinity, document, storageEvents);
@@ -113,6 +113,8 @@ class FakeSocket {
     ping: (pong) => this.reply({ pong }),
     token: () => {
       this.sites.sessions.push(this);
+      if (this.sites.dropsFirstLogin && this.sites.sessions.length === 1)
+        this.server.isCutOff = true;
       this.reply({ authenticated: {} });
     },
     resume: () => {
@@ -170,6 +172,8 @@ export class FakeSites {
   stored = 0;
   /** While this is a list, requests for the file are refused, and it gets their lengths. */
   unreachable;
+  /** The server of the first login falls silent at that moment. */
+  dropsFirstLogin = false;
   dials = 0;
   sessions = [];
   #freeAt = { up: 0, down: 0 };
@@ -201,7 +205,9 @@ export class FakeSites {
   carry(direction, server, bytes, deliver) {
     const leavesAt = Math.max(this.#freeAt[direction], clock.ms) + (8 * bytes) / this.kbit;
     this.#freeAt[direction] = leavesAt;
-    if (!server.isDead) this.#packets.push({ at: leavesAt + server.roundTripMs / 2, deliver });
+    // The other servers still count one that is only cut off from the page.
+    if (server.isDead || server.isCutOff) return;
+    this.#packets.push({ at: leavesAt + server.roundTripMs / 2, deliver });
   }
 
   /** Returns the milliseconds that it took. */

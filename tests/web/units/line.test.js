@@ -1,6 +1,6 @@
 // The page's client and model on long and thin lines. All times are those of a virtual clock.
 
-import { ALICE, FakeSites, ID } from "../support/fake-sites.js";
+import { ALICE, FakeSites, ID, urlOf } from "../support/fake-sites.js";
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -24,10 +24,10 @@ const casesOf = (name) =>
   JSON.parse(fs.readFileSync(new URL(`../../shared/${name}.json`, import.meta.url)));
 
 /** Opens the room of an earlier visit, and waits for its messages. */
-async function visit(t, sites) {
+async function visit(t, sites, knownUrls = []) {
   await storage.forgetUser(DEVICE);
   await storage.save("conversations", [ROOM]);
-  await storage.save("urls", []);
+  await storage.save("urls", knownUrls);
   const chat = new Chat();
   chat.show(ROOM.key);
   await chat.start();
@@ -224,4 +224,32 @@ test("the page moves to the near server, leaves it when it dies, and returns", a
   sites.sessions.at(-1).reply({ cluster: sites.state });
   await sites.wait(10_000);
   assert.deepEqual(sites.seats, [1, 3, 2, 3]);
+});
+
+test("a server that falls silent during the login is left", async (t) => {
+  const sites = new FakeSites(t, [20, 20, 20]);
+  sites.dropsFirstLogin = true;
+  const { tookMs } = await visit(t, sites, [2, 3].map(urlOf));
+  assert.equal(new Set(sites.seats).size, 2);
+  assert(tookMs < 3000, `${tookMs} ms`);
+});
+
+test("a silent server is left although the others still hear it", async (t) => {
+  const sites = new FakeSites(t, [20, 20, 20]);
+  await visit(t, sites);
+  await sites.wait(1000);
+  sites.servers[0].isCutOff = true;
+  const tookMs = await sites.until(() => sites.seats.length > 1);
+  assert(tookMs < 3000, `${tookMs} ms`);
+});
+
+test("a server without a leader is left for a follower while the leader is silent", async (t) => {
+  const sites = new FakeSites(t, [20, 20, 20]);
+  await visit(t, sites);
+  await sites.wait(1000);
+  sites.servers[sites.state.leaderSeat - 1].isCutOff = true;
+  sites.sessions[0].reply({ cluster: { ...sites.state, leaderSeat: 0 } });
+  const tookMs = await sites.until(() => sites.seats.length > 1);
+  assert.deepEqual(sites.seats, [1, 2]);
+  assert(tookMs < 3000, `${tookMs} ms`);
 });
