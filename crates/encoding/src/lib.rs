@@ -2,11 +2,13 @@
 //!
 //! Start at [`guess`]. [`decode_log`] also reads files that mix encodings.
 
+mod parts;
+mod utf_16;
+
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
-
-/// Bytes of text by which an encoding is guessed.
-const SAMPLE: usize = 64 * 1024;
+use parts::wide_parts;
+use utf_16::{SAMPLE, utf_16};
 
 /// The most likely encoding. It is UTF-8 only with its byte order mark, or if all bytes are valid.
 pub fn guess(bytes: &[u8]) -> &'static Encoding {
@@ -17,9 +19,27 @@ pub fn guess(bytes: &[u8]) -> &'static Encoding {
     }
 }
 
-/// Decodes a log. Several programs may have written it, so lines in UTF-8 may stand between those
-/// in the returned encoding.
+/// Decodes a log. Several programs may have written it, so lines in other encodings may stand
+/// between those in the returned one.
 pub fn decode_log(bytes: &[u8]) -> (String, &'static Encoding) {
+    let marked = Encoding::for_bom(bytes).map(|(marked, _)| marked);
+    let wide = wide_parts(bytes, marked.or_else(|| utf_16(bytes)) == Some(UTF_16LE));
+    if wide.is_empty() || marked == Some(UTF_16BE) {
+        return decode_part(bytes);
+    }
+    let mut text = String::with_capacity(bytes.len());
+    let mut at = 0;
+    for part in wide {
+        text.push_str(&decode_part(&bytes[at..part.start]).0);
+        at = part.end;
+        text.push_str(&UTF_16LE.decode_with_bom_removal(&bytes[part]).0);
+    }
+    text.push_str(&decode_part(&bytes[at..]).0);
+    (text, UTF_16LE)
+}
+
+/// Decodes text in one encoding, or in UTF-8 and one legacy encoding.
+fn decode_part(bytes: &[u8]) -> (String, &'static Encoding) {
     let whole = |encoding: &'static Encoding| (encoding.decode(bytes).0.into_owned(), encoding);
     let guessed = guess(bytes);
     if [UTF_8, UTF_16LE, UTF_16BE].contains(&guessed) {
@@ -46,26 +66,6 @@ pub fn decode_log(bytes: &[u8]) -> (String, &'static Encoding) {
 
 fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> + Clone {
     bytes.split_inclusive(|byte| *byte == b'\n')
-}
-
-/// In UTF-16, each character of ASCII has one zero byte, always on the same side. Pairs of zeros
-/// prove nothing: a crash leaves them in any file.
-fn utf_16(bytes: &[u8]) -> Option<&'static Encoding> {
-    let units = bytes.as_chunks().0.iter().filter(|unit| **unit != [0, 0]).take(SAMPLE / 2);
-    let count = units.clone().count();
-    let fits = |read: fn([u8; 2]) -> u16| {
-        let mut units = units.clone().map(|unit| read(*unit));
-        let narrow = units.clone().filter(|unit| *unit < 0x100).count();
-        let swapped = units.clone().filter(|unit| unit.is_multiple_of(0x100)).count();
-        // Other scripts have little of ASCII but spaces and line feeds.
-        let is_other_script =
-            narrow > (count / 32).max(2) && units.any(|unit| matches!(unit, 0x0a | 0x20));
-        narrow > 3 * swapped && (narrow > count / 2 || is_other_script)
-    };
-    if fits(u16::from_le_bytes) {
-        return Some(UTF_16LE);
-    }
-    fits(u16::from_be_bytes).then_some(UTF_16BE)
 }
 
 fn legacy<'a>(lines: impl Iterator<Item = &'a [u8]>) -> &'static Encoding {
@@ -135,10 +135,40 @@ mod tests {
         }
     }
 
+    fn wide(text: &str) -> Vec<u8> {
+        text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+    }
+
+    #[test]
+    fn utf_16_is_read_before_between_and_after_other_lines() {
+        let narrow_texts = ["start\n", "ready\r\n", "Maß 日本\nnext line\n\n"];
+        let wide_texts =
+            ["disk full\r\n", "\r\nОшибка диска\r\n", "上海无法连接\r\n", "at 10 ਸਰਵਰ\n"];
+        for (narrow, appended) in narrow_texts.iter().flat_map(|a| wide_texts.map(|b| (a, b))) {
+            for (narrow_count, wide_count) in [(1, 1), (1, 50), (50, 1)] {
+                let narrow = narrow.repeat(narrow_count);
+                let appended = appended.repeat(wide_count);
+                let bytes = [narrow.as_bytes(), &wide(&appended)].concat().repeat(2);
+                assert_eq!(decode_log(&bytes).0, format!("{narrow}{appended}").repeat(2));
+                let bytes = [&wide(&format!("\u{feff}{appended}")), narrow.as_bytes()].concat();
+                assert_eq!(decode_log(&bytes).0, format!("{appended}{narrow}"));
+            }
+        }
+        let unfinished = [b"no line feed", &wide("done\r\n")[..], b"nor at the end"].concat();
+        assert_eq!(decode_log(&unfinished).0, "no line feeddone\r\nnor at the end");
+    }
+
+    #[test]
+    fn letters_with_the_byte_of_a_line_feed_stay_utf_16() {
+        let text = "\u{feff}ਸਰਵਰ ਬੰਦ।ਸਰ\nસર્વર બંધ\n正在上传文件\n上\nĊ ok";
+        assert_eq!(Some(decode_log(&wide(text)).0.as_str()), text.strip_prefix('\u{feff}'));
+    }
+
     #[test]
     fn zero_bytes_alone_do_not_make_utf_16() {
         for text in ["up\n\0\0\0\0\0\0\0down\n", "\0\0\0ok\n", "A=1\0B=2\0C=3\0", "\0\0"] {
             assert_eq!(guess(text.as_bytes()), UTF_8, "{text:?}");
+            assert_eq!(decode_log(text.as_bytes()).0, text);
         }
     }
 }

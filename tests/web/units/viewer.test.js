@@ -43,6 +43,34 @@ test("Latin-1 may stand beside UTF-8, and other encodings can be chosen", async 
   assert.equal(await decoded(Buffer.from("e4e8f1ea", "hex"), "Windows-1251"), "диск");
 });
 
+const wide = (text) => Buffer.from(text, "utf16le");
+
+test("UTF-16 is read before, between and after other lines", async () => {
+  const joined = (...parts) => decoded(Buffer.concat(parts.map((part) => Buffer.from(part))));
+  const shown = (text) => text.replaceAll("\r", "");
+  const wideTexts = ["disk full\r\n", "\r\nОшибка диска\r\n", "上海无法连接\r\n", "at 10 ਸਰਵਰ\n"];
+  for (const narrowText of ["start\n", "ready\r\n", "Maß 日本\nnext line\n\n"]) {
+    for (const wideText of wideTexts) {
+      for (const count of [1, 50, 5000]) {
+        const narrow = narrowText.repeat(count === 50 ? count : 1);
+        const appended = wideText.repeat(count === 50 ? 1 : count);
+        const twice = await joined(narrow, wide(appended), narrow, wide(appended));
+        assert(twice === shown(narrow + appended).repeat(2), narrowText + wideText + count);
+        assert((await joined(wide(`\ufeff${appended}`), narrow)) === shown(appended + narrow));
+      }
+    }
+  }
+  const unfinished = await joined("no line feed", wide("done\r\n"), "nor at the end");
+  assert.equal(unfinished, "no line feeddone\nnor at the end");
+  const withLegacy = Buffer.concat([Buffer.from("e4e8f1ea0a", "hex"), wide("полон\r\n")]);
+  assert.equal(await decoded(withLegacy, "Windows-1251"), "диск\nполон\n");
+});
+
+test("letters with the byte of a line feed stay UTF-16", async () => {
+  const text = "ਸਰਵਰ ਬੰਦ।ਸਰ\nસર્વર બંધ\n正在上传文件\n上\nĊ ok";
+  assert.equal(await decoded(wide(`\ufeff${text}`)), text);
+});
+
 test("joined files, bare carriage returns and a cut letter leave the lines readable", async () => {
   assert.equal(await decoded(Buffer.from("\ufeffone\n\ufefftwo")), "one\ntwo");
   assert.equal(await decoded(Buffer.from("one\r\rthree")), "one\n\nthree");

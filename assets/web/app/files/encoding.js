@@ -1,11 +1,11 @@
-// Decodes a file that does not declare its encoding, as crates/tui/src/encoding.rs does. Browsers
+// Decodes a file that does not declare its encoding, as crates/encoding does. Browsers
 // offer no detector for the legacy encodings, so those other than Windows-1252 must be chosen.
 
 import { fromUtf8 } from "../protocol/bytes.js";
 
 /** @import { Bytes } from "../protocol/bytes.js" */
 
-const SAMPLE = 64 << 10;
+export const SAMPLE = 64 << 10;
 const PIECE = 16 << 10;
 
 /**

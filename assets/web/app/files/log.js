@@ -2,8 +2,9 @@
 // crates/tui/src/chat/effects/logs.rs. The text is kept in blocks, so that no step reads much of it.
 
 import { withoutColours } from "../text/printable.js";
-import { decodePieces, guessUtf16 } from "./encoding.js";
+import { decodePieces } from "./encoding.js";
 import { isGzip, unpack } from "./gzip.js";
+import { partsOf } from "./wide-parts.js";
 import { pacer } from "../client/pace.js";
 
 /** @import { Bytes } from "../protocol/bytes.js" */
@@ -35,7 +36,8 @@ const LINE_FEED = 0x0a;
  */
 export async function isText(beginning, signal) {
   const { bytes } = await unpack(beginning, HEAD_BYTES, signal);
-  const [{ text } = { text: "" }] = decodePieces(bytes, guessUtf16(bytes));
+  const pieces = [...partsOf(bytes)].flatMap((part) => [...decodePieces(part.bytes, part.utf16)]);
+  const text = pieces.map((piece) => piece.text).join("");
   const rest = text.replaceAll("\0", "");
   const unusual = rest.match(/\p{Cc}/gu)?.filter((c) => !USUAL_CONTROLS.includes(c)) ?? [];
   return rest === text || 100 * unusual.length <= CONTROLS_PERCENT * rest.length;
@@ -97,15 +99,18 @@ class BlockWriter {
  */
 export async function readLog(file, signal, chosenEncoding) {
   const { bytes, isCut, isDamaged } = await unpack(file, VIEWED_BYTES, signal);
-  const utf16 = guessUtf16(bytes);
+  let utf16;
   const pace = pacer(signal);
   const writer = new BlockWriter();
   const hasLineFeeds = bytes.includes(LINE_FEED);
   let isLegacy = Boolean(chosenEncoding);
-  for (const { text, isGuess } of decodePieces(bytes, chosenEncoding || utf16)) {
-    writer.write(hasLineFeeds ? text : text.replaceAll("\r", "\n"));
-    isLegacy ||= isGuess;
-    await pace();
+  for (const part of partsOf(bytes)) {
+    utf16 ??= part.utf16;
+    for (const { text, isGuess } of decodePieces(part.bytes, part.utf16 ?? chosenEncoding)) {
+      writer.write(hasLineFeeds ? text : text.replaceAll("\r", "\n"));
+      isLegacy ||= isGuess;
+      await pace();
+    }
   }
   return { ...writer.end(), isCut, isDamaged, isPacked: isGzip(file), utf16, isLegacy };
 }

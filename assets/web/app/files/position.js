@@ -24,6 +24,13 @@ const PNG_COORDINATE = /^(tEXt|zTXt|iTXt)[^\0]*(gps|latitude|longitude)[^\0]*\0/
 const PNG_METADATA = /^(?:(exif)|(?:tEXt|zTXt|iTXt)(?:(raw profile type)|[^\0]*xmp)[^\0]*\0)/i;
 /** The type of a chunk, and its fields before the content. */
 const PNG_HEAD = /^(?:exif|tEXt[^\0]*\0|zTXt[^\0]*\0.|iTXt[^\0]*\0..[^\0]*\0[^\0]*\0)/is;
+/** The start of HEIC, AVIF and other images in the HEIF container. */
+const HEIF = /^.{4}ftyp(hei[cxms]|hevc|m[is]f1|avi[fs])/s;
+/** The starts of EXIF in both byte orders, and of XMP. */
+const HEIF_METADATA = ["MM\0*\0\0\0\b", "II*\0\b\0\0\0", "<rdf:RDF"];
+const HEIF_METADATA_BYTES = 256 << 10;
+/** It bounds the work for a hostile file. */
+const HEIF_BLOCKS = 256;
 
 /** One character for each byte. @param {Bytes} bytes */
 const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
@@ -186,11 +193,28 @@ function clearWebp(bytes) {
   }
 }
 
+/**
+ * Searches for the starts of the metadata, which are too long to occur in pixels by chance.
+ * @param {Bytes} bytes
+ */
+function clearHeif(bytes) {
+  const text = ascii(bytes);
+  for (const start of HEIF_METADATA) {
+    let at = text.indexOf(start);
+    for (let left = HEIF_BLOCKS; at >= 0 && left > 0; left--, at = text.indexOf(start, at + 1)) {
+      const block = bytes.subarray(at, at + HEIF_METADATA_BYTES);
+      if (start === "<rdf:RDF") clearXmp(block.subarray(0, ascii(block).indexOf("</rdf:RDF>") + 1));
+      else clearExif(block);
+    }
+  }
+}
+
 /** @param {Bytes} bytes They may be overwritten. */
 export async function withoutPosition(bytes) {
   const type = imageType(bytes);
   if (type === "image/png") return clearedPng(bytes);
   if (type === "image/jpeg") clearJpeg(bytes);
   if (type === "image/webp") clearWebp(bytes);
+  if (HEIF.test(ascii(bytes.subarray(0, 12)))) clearHeif(bytes);
   return bytes;
 }
