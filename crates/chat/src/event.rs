@@ -7,6 +7,14 @@ use crate::messages::{Run, Unnotified};
 use crate::push::{PagingWarning, Unpaged};
 use crate::refusal::Refusal;
 
+/// A change of a user's name. The names have the form of [`crate::state::State::name_of`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rename {
+    pub user: UserId,
+    pub from: String,
+    pub to: String,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The cluster has received its ID.
@@ -82,9 +90,7 @@ pub enum Event {
         conversation: ConversationId,
     },
     /// A user was renamed or deleted. Goes to those who have a direct conversation with them.
-    Renamed {
-        user: UserId,
-    },
+    Renamed(Box<Rename>),
     /// A local user's entry in the directory was added or changed.
     PersonChanged {
         user: UserId,

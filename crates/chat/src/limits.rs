@@ -247,6 +247,8 @@ pub const WEB_CONNECTIONS_PER_ADDRESS: usize = WEB_CONNECTIONS / 2;
 pub const REJECTED_CONNECTIONS: usize = 16;
 /// Events that may wait for one session. Beyond this the session catches up from the store.
 pub const SESSION_EVENTS: usize = 64;
+/// Renames that may wait for one IRC client. They cannot be read from the state later.
+pub const SESSION_RENAMES: usize = 1024;
 /// Bytes that may wait for one client's socket. Beyond this nothing more is encoded or read for the
 /// client. Small, because a client that has stopped reading costs this much, in addition to one
 /// page of history. For clients that read, the kernel holds more than this in transit anyway.

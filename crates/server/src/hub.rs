@@ -6,7 +6,7 @@ mod tests;
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use rustchat_chat::event::Event;
+use rustchat_chat::event::{Event, Rename};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::Subject;
@@ -88,6 +88,9 @@ struct SessionQueue {
     queued: AtomicUsize,
     /// Merged presence updates; `None` if the client has not subscribed.
     presence: Mutex<Option<Box<PresenceNews>>>,
+    /// The renames of all users, at most [`limits::SESSION_RENAMES`]; `None` if the session has not
+    /// subscribed. Unlike deliveries, they are kept while the session is behind.
+    renames: Mutex<Option<VecDeque<Rename>>>,
     wake: Notify,
 }
 
@@ -177,6 +180,9 @@ impl Hub {
             let deliver = |id: &SessionId| by_session.entry(*id).or_default().push(event.clone());
             if let Audience::Attached(device, epoch) = audience {
                 tables.end_older_sessions(device, epoch);
+            }
+            if let SessionEvent::Event(Event::Renamed(rename)) = &event {
+                tables.sessions.values().for_each(|entry| entry.queue_rename(rename));
             }
             match audience {
                 Audience::Device(device) => {
@@ -315,6 +321,15 @@ impl SessionEntry {
         }
     }
 
+    fn queue_rename(&self, rename: &Rename) {
+        if let Some(renames) = self.session_queue.renames.lock().as_mut()
+            && renames.len() < limits::SESSION_RENAMES
+        {
+            renames.push_back(rename.clone());
+            self.session_queue.wake.notify_one();
+        }
+    }
+
     fn push_events(&self, index: LogIndex, mut events: Vec<SessionEvent>) {
         if self.session_queue.behind.load(Ordering::Acquire) {
             return;
@@ -424,6 +439,15 @@ impl Mailbox {
     /// Adds the session to [`Audience::Watchers`].
     pub(crate) fn watch_people(&self) {
         self.hub.lock().watchers.insert(self.id);
+    }
+
+    /// Subscribes the session to the renames of all users.
+    pub(crate) fn watch_renames(&self) {
+        self.session_queue.renames.lock().get_or_insert_default();
+    }
+
+    pub(crate) fn take_rename(&self) -> Option<Rename> {
+        self.session_queue.renames.lock().as_mut()?.pop_front()
     }
 
     /// Takes the presence updates since the last call.

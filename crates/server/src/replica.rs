@@ -328,7 +328,8 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
                 Audience::Users(Arc::new(vec![*user]))
             }
             Event::PersonChanged { .. } | Event::ProfileChanged { .. } => Audience::Watchers,
-            Event::Renamed { user } => {
+            Event::Renamed(rename) => {
+                let user = &rename.user;
                 let members = state.conversations_of(*user).flat_map(|direct| &direct.row.members);
                 let mut others: Vec<_> = members.copied().filter(|other| other != user).collect();
                 others.sort_unstable();

@@ -3,6 +3,7 @@
 mod hostile;
 mod presence;
 mod push;
+mod renames;
 pub(crate) mod socket;
 mod threads;
 

@@ -3,7 +3,7 @@
 
 use crate::changes::Changes;
 use crate::command::{AccountCommand, ChangeUser, UserAction};
-use crate::event::Event;
+use crate::event::{Event, Rename};
 use crate::feature::Feature;
 use crate::ids::{ChangeId, DeviceId, UserId};
 use crate::indexes::Step;
@@ -292,9 +292,8 @@ impl State {
 
     /// Writes a user's row and keeps the indexes of names up to date.
     pub(crate) fn put_user(&mut self, changes: &mut Changes, user: User) {
-        if self.user(user.id).is_some_and(|old| old.name != user.name) {
-            changes.events.push(Event::Renamed { user: user.id });
-        }
+        let is_renamed = self.user(user.id).is_some_and(|old| old.name != user.name);
+        let old_name = is_renamed.then(|| self.name_of(user.id));
         if let Some(old) = self.users.get(&user.id).filter(|old| old.has_name()) {
             if self.is_local(old.id) {
                 self.names.remove(&old.name);
@@ -305,6 +304,10 @@ impl State {
         let id = user.id;
         changes.users.insert(id);
         self.index_user(user);
+        if let Some(from) = old_name {
+            let rename = Rename { user: id, from, to: self.name_of(id) };
+            changes.events.push(Event::Renamed(Box::new(rename)));
+        }
         self.announce_person(changes, id);
     }
 

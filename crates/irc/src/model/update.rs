@@ -2,7 +2,7 @@
 
 use crate::line::Line;
 use crate::query::Selection;
-use rustchat_chat::event::ProfileText;
+use rustchat_chat::event::{ProfileText, Rename};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::name::RoomName;
@@ -36,6 +36,7 @@ pub(crate) enum Update {
     /// These users came online or went offline.
     Presence(BTreeSet<UserId>),
     Profile(UserId, ProfileText),
+    Renamed(Box<Rename>),
     /// Changes of profiles may have been dropped.
     MissedProfiles,
     /// Urgent messages from or to the user may have changed.

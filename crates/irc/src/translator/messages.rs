@@ -135,7 +135,14 @@ impl Translator {
             user.map(|user| (Target::User(user), self.nick_of(state, user)))
         };
         match found {
-            Ok((to, target)) => self.submit(to, Draft { target, ..draft }, view.now),
+            Ok((to, target)) => {
+                if let Target::User(user) = to
+                    && !self.sends.pending.iter().any(|sent| sent.to == to)
+                {
+                    self.warn_of_reused_nick(state, user);
+                }
+                self.submit(to, Draft { target, ..draft }, view.now);
+            }
             Err(refusal) => return self.not_sent(&draft, refusal).map_or(Ok(()), Err),
         }
         Ok(())

@@ -17,6 +17,7 @@ mod monitor;
 mod multiline;
 mod presence;
 mod profile;
+mod renames;
 mod render;
 mod replay;
 mod sends;

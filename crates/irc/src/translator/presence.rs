@@ -121,7 +121,7 @@ impl Translator {
         }
     }
 
-    fn shares_channel(&self, state: &State, user: UserId) -> bool {
+    pub(super) fn shares_channel(&self, state: &State, user: UserId) -> bool {
         let shown = self.rooms.keys().filter(|id| self.shown(**id).is_some());
         shown.filter_map(|id| state.room(*id)).any(|room| room.role(user).is_present())
     }

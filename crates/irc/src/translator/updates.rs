@@ -57,6 +57,7 @@ impl Translator {
             }
             Update::Presence(ref mut users) => is_done = self.write_presence(view, users),
             Update::Profile(user, text) => self.write_profile(view, user, text),
+            Update::Renamed(ref rename) => self.write_rename(state, rename),
             Update::Calls => self.write_calls(state),
             Update::MissedProfiles => self.find_missed_profiles(state),
             Update::Monitored { is_reply } => self.write_monitored(view, is_reply),

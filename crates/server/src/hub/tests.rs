@@ -24,6 +24,18 @@ fn member(hub: &Hub, device: u8) -> Mailbox {
 }
 
 #[test]
+fn a_session_that_is_behind_still_gets_renames() {
+    let hub = Hub::default();
+    let [subscribed, other] = [1, 2].map(|device| member(&hub, device));
+    subscribed.watch_renames();
+    hub.mark_all_behind();
+    let rename = Rename { user: USER, from: "bob".into(), to: "robert".into() };
+    let event = SessionEvent::Event(Event::Renamed(Box::new(rename.clone())));
+    hub.publish(LogIndex(1), vec![(Audience::Users(Arc::default()), event)]);
+    assert_eq!((subscribed.take_rename(), other.take_rename()), (Some(rename), None));
+}
+
+#[test]
 fn a_full_session_lags_without_affecting_others() {
     let hub = Hub::default();
     let mut fast = member(&hub, 1);

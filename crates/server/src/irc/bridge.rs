@@ -48,6 +48,9 @@ impl Bridge {
         if self.translator.watches_people() && !std::mem::replace(&mut self.watches_people, true) {
             mailbox.watch_people();
         }
+        if self.session.is_logged_in() {
+            mailbox.watch_renames();
+        }
         let presence = &self.context.presence;
         let is_online =
             &|user: UserId| presence.look_up([user].into_iter()).get(&user) == Some(&true);
@@ -81,6 +84,11 @@ impl Bridge {
         // A `PONG` follows every message whose sender has got its echo from this server.
         if self.translator.is_settling() {
             mailbox.wait_for_publish();
+        }
+        // Renames go first, because later messages are written with the new nicks.
+        if let Some(rename) = mailbox.take_rename() {
+            self.translator.on_rename(rename);
+            return true;
         }
         // Check the flag first: an empty mailbox then means that nothing up to `scanned_upto` was
         // dropped.

@@ -357,7 +357,7 @@ impl Session {
             }
             Event::Expected { next, .. } => self.on_expected(next, index, now),
             Event::Opened { conversation } => self.on_opened(conversation),
-            Event::Renamed { user } => self.on_renamed(user),
+            Event::Renamed(rename) => self.on_renamed(rename.user),
             Event::Marked { conversation, user, delivered, read } => {
                 if let Some(delivery) = self.phase.delivery() {
                     delivery.on_marked(conversation, user, delivered, read);

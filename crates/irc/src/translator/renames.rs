@@ -1,0 +1,68 @@
+//! Tells the client that a user has a new nick, or that a nick has a new owner. IRC addresses
+//! users by nick, and a rename frees the old name for somebody else.
+
+use super::Translator;
+use crate::identity::Identity;
+use crate::line::Line;
+use crate::model::update::Update;
+use crate::names;
+use rustchat_chat::event::Rename;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::rows::UserStatus;
+use rustchat_chat::state::State;
+
+impl Translator {
+    pub fn on_rename(&mut self, rename: Rename) {
+        self.updates.push_back(Update::Renamed(Box::new(rename)));
+    }
+
+    /// Uses the names of the event, because the state may already have later renames.
+    pub(super) fn write_rename(&mut self, state: &State, rename: &Rename) {
+        let user = rename.user;
+        // A deleted user is kicked from each room under the old name.
+        let is_deleted = state.user(user).is_none_or(|it| it.account.status == UserStatus::Deleted);
+        let is_known = self.shares_channel(state, user) || state.direct(self.user, user).is_some();
+        if is_known && !is_deleted && user != self.user {
+            let source = Identity::unknown(&rename.from).source();
+            self.out.push(Line::new(&source, "NICK").param(&names::nick(&rename.to)));
+        }
+    }
+
+    /// Warns the sender of a first direct message if its nick may have belonged to one of the
+    /// sender's contacts. A client that was offline during the rename still uses that nick for the
+    /// contact.
+    pub(super) fn warn_of_reused_nick(&mut self, state: &State, recipient: UserId) {
+        let is_first = state.direct(self.user, recipient).is_none();
+        let Some(owner) = state.user(recipient).filter(|_| is_first) else { return };
+        let contacts = || {
+            state.conversations_of(self.user).filter_map(|direct| {
+                let other = direct.row.members.iter().find(|member| **member != self.user)?;
+                Some((state.user(*other)?, direct.row.last_at_ms))
+            })
+        };
+        let renamed = contacts().find(|(contact, _)| {
+            contact.id.cluster == recipient.cluster
+                && contact.account.former_names.iter().any(|name| name == owner.name.as_str())
+        });
+        // The former names of disabled and deleted users are not kept.
+        let may_have_left = || {
+            contacts().any(|(contact, last_at_ms)| {
+                let has_newer_name =
+                    owner.registered_at_ms > last_at_ms || !owner.account.former_names.is_empty();
+                !contact.is_active() && has_newer_name
+            })
+        };
+        let nick = self.nick_of(state, recipient);
+        let reason = match renamed {
+            Some((contact, _)) => {
+                format!("The {nick} that you know is now {}", self.nick_of(state, contact.id))
+            }
+            None if may_have_left() => "The nick may have belonged to a user who has left".into(),
+            None => return,
+        };
+        self.notice(&format!(
+            "Your message starts a new conversation with {nick}. {reason}. If it was not meant for \
+             this user, delete it."
+        ));
+    }
+}
