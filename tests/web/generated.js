@@ -111,7 +111,7 @@
 /** @typedef {{runs: Run[], index: bigint}} Runs */
 /** @typedef {{request: number, words: string[], author: string, place: string, afterMs: bigint, beforeMs: bigint, limit: number, wholeWords: string[], excludedAuthors: string[], excludedPlaces: string[], hideBots: boolean, publicRooms: boolean}} Search */
 /** @typedef {{request: number, searched: bigint, more: boolean}} Searched */
-/** @typedef {{request: number, isEnrolled: boolean, isRequired: boolean, recoveryCodes: number, isDeviceConfirmed: boolean, minPasswordChars: number, wrongCodes: number, newDevices: DeviceSummary[], factorResetAtMs?: bigint, hasLeftAccess: boolean}} Security */
+/** @typedef {{request: number, isEnrolled: boolean, isRequired: boolean, recoveryCodes: number, isDeviceConfirmed: boolean, minPasswordChars: number, wrongCodes: number, newDevices: DeviceSummary[], factorResetAtMs?: bigint, hasLeftAccess: boolean, passwordResetAtMs?: bigint}} Security */
 /** @typedef {{conversation: bigint, seqs: bigint[]}} SeenMentions */
 /** @typedef {{runs: SendRun[], confirmed: bigint, signature: Uint8Array<ArrayBuffer>}} Send */
 /** @typedef {{group: number, firstNumber: bigint, conversation?: bigint, user?: UserId, bodies: Body[]}} SendRun */
@@ -264,7 +264,7 @@ export const MESSAGES = {
   Runs: [undefined,["runs","Run","repeated"],["index","TYPE_UINT64"]],
   Search: [undefined,["request","TYPE_UINT32"],["words","TYPE_STRING","repeated"],["author","TYPE_STRING"],["place","TYPE_STRING"],["afterMs","TYPE_UINT64"],["beforeMs","TYPE_UINT64"],["limit","TYPE_UINT32"],["wholeWords","TYPE_STRING","repeated"],["excludedAuthors","TYPE_STRING","repeated"],["excludedPlaces","TYPE_STRING","repeated"],["hideBots","TYPE_BOOL"],["publicRooms","TYPE_BOOL"]],
   Searched: [undefined,["request","TYPE_UINT32"],["searched","TYPE_UINT64"],["more","TYPE_BOOL"]],
-  Security: [undefined,["request","TYPE_UINT32"],["isEnrolled","TYPE_BOOL"],["isRequired","TYPE_BOOL"],["recoveryCodes","TYPE_UINT32"],["isDeviceConfirmed","TYPE_BOOL"],["minPasswordChars","TYPE_UINT32"],["wrongCodes","TYPE_UINT32"],["newDevices","DeviceSummary","repeated"],["factorResetAtMs","TYPE_UINT64","optional"],["hasLeftAccess","TYPE_BOOL"]],
+  Security: [undefined,["request","TYPE_UINT32"],["isEnrolled","TYPE_BOOL"],["isRequired","TYPE_BOOL"],["recoveryCodes","TYPE_UINT32"],["isDeviceConfirmed","TYPE_BOOL"],["minPasswordChars","TYPE_UINT32"],["wrongCodes","TYPE_UINT32"],["newDevices","DeviceSummary","repeated"],["factorResetAtMs","TYPE_UINT64","optional"],["hasLeftAccess","TYPE_BOOL"],["passwordResetAtMs","TYPE_UINT64","optional"]],
   SeenMentions: [undefined,["conversation","TYPE_UINT64"],["seqs","TYPE_UINT64","repeated"]],
   Send: [undefined,["runs","SendRun","repeated"],["confirmed","TYPE_UINT64"],["signature","TYPE_BYTES"]],
   SendRun: [undefined,["group","TYPE_UINT32"],["firstNumber","TYPE_UINT64"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["bodies","Body","repeated"]],

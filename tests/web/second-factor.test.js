@@ -490,4 +490,9 @@ test("a known browser needs no code after a restore, and is told of a reset", as
   await becomes(() => alice.text(".factor-reset"), /^An administrator removed your second factor/);
   await alice.press("dismiss-reset");
   await becomes(() => alice.count(".factor-reset"), 0);
+
+  await cluster.run(["user", "reset-password", "alice", "--keep-devices"]);
+  await becomes(() => alice.text(".password-reset"), /^An administrator reset your password/);
+  await alice.press("dismiss-password-reset");
+  await becomes(() => alice.count(".password-reset"), 0);
 });

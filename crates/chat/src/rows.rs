@@ -240,6 +240,8 @@ pub struct Account {
     /// When an administrator last removed the user's second factor. A new factor keeps it, because
     /// an intruder may have enrolled.
     pub factor_reset_at_ms: Option<u64>,
+    /// When an administrator last reset the password and left the devices logged in.
+    pub password_reset_at_ms: Option<u64>,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.

@@ -143,3 +143,23 @@ fn an_irc_client_is_told_once_that_an_administrator_has_reset_the_factor() {
     irc.send("PING :end");
     assert!(!irc.until(":end").concat().contains("second factor"));
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_irc_client_is_told_once_of_a_password_reset_that_leaves_it_logged_in() {
+    let (cluster, laptop) = start(Stores::Embedded, 1);
+    let token = add_token(&laptop, &["phone"]);
+    let log_in_irc = || Irc::log_in(irc::address(&cluster, 1), "alice", &token, "");
+    let mut irc = log_in_irc();
+    cluster.done(&["user", "reset-password", "alice", "--keep-devices"]);
+    irc.expect("an administrator reset your password");
+    irc.ask("AWAY :gone", " 306 ");
+    drop(irc);
+    cluster.done(&["user", "reset-password", "alice", "--keep-devices", "--link"]);
+    let mut irc = log_in_irc();
+    irc.expect("an administrator reset your password");
+    irc.ask("AWAY :gone again", " 306 ");
+    let mut irc = log_in_irc();
+    irc.send("PING :end");
+    assert!(!irc.until(":end").concat().contains("your password"));
+}

@@ -282,7 +282,11 @@ impl State {
         user.password_hash.clear();
         user.account.password_link = PasswordLink::default();
         user.count_new_password(self.access_time());
-        if !keep_devices {
+        if keep_devices {
+            // Nothing else would tell the user, since no device is logged out.
+            user.account.password_reset_at_ms = self.access_time();
+            changes.events.push(Event::SecurityChanged { user: user.id });
+        } else {
             // Anyone who knew the old password could have created tokens, but not hooks.
             let logins = self.valid_devices(user.id).filter(|row| row.hook().is_none());
             let logins: Vec<_> = logins.map(|row| row.id).collect();

@@ -1,5 +1,5 @@
-//! Tells a user of new devices on their account, of wrong codes, of a reset of their second factor,
-//! and of what a revocation leaves.
+//! Tells a user of new devices on their account, of wrong codes, of a reset of their password or
+//! second factor, and of what a revocation leaves.
 
 use super::phase::{Account, Phase};
 use super::{Output, Session};
@@ -24,8 +24,9 @@ fn security_of(state: &State, own: Account) -> Option<Security> {
     let wrong_codes = factor.and_then(|factor| factor.wrong).map_or(0, |wrong| wrong.count);
     let unseen = state.unseen_devices(device).into_iter().take(limits::NEW_DEVICES_LISTED);
     let is_device_confirmed = state.is_confirmed(device);
+    let is_unseen = |at_ms: &u64| Some(*at_ms) > device.access.told_upto_ms;
     // A device that has given a code of the new factor knows that the old one is gone.
-    let is_unseen = |at_ms: &u64| !is_device_confirmed && Some(*at_ms) > device.access.told_upto_ms;
+    let factor_reset_at_ms = user.account.factor_reset_at_ms.filter(|_| !is_device_confirmed);
     Some(Security {
         request: 0,
         is_enrolled: factor.is_some(),
@@ -35,7 +36,8 @@ fn security_of(state: &State, own: Account) -> Option<Security> {
         min_password_chars: state.meta().login_policy.min_password_chars,
         wrong_codes: if wrong_codes < limits::FREE_CODES { 0 } else { wrong_codes },
         new_devices: unseen.map(DeviceSummary::of).collect(),
-        factor_reset_at_ms: user.account.factor_reset_at_ms.filter(is_unseen),
+        factor_reset_at_ms: factor_reset_at_ms.filter(is_unseen),
+        password_reset_at_ms: user.account.password_reset_at_ms.filter(is_unseen),
         has_left_access: false,
     })
 }
@@ -125,7 +127,16 @@ impl Session {
                 rfc3339(at_ms)
             ));
         }
-        if let Some(upto_ms) = untold.last().map(|it| it.added_at_ms).max(reset) {
+        let password_reset =
+            current.password_reset_at_ms.filter(|at| Some(*at) != last.password_reset_at_ms);
+        if let Some(at_ms) = password_reset {
+            self.warn(format!(
+                "an administrator reset your password at {}. If you did not ask for that, report it",
+                rfc3339(at_ms)
+            ));
+        }
+        let added = untold.last().map(|it| it.added_at_ms);
+        if let Some(upto_ms) = added.max(reset).max(password_reset) {
             // If this command is lost, the next login repeats the warning.
             let seen = Attribute::DevicesSeen { upto_ms };
             let command = self.attribute_command(own, seen);

@@ -37,6 +37,7 @@ document!(Account {
     password_changed_at_ms: Sparse,
     promoted_at_ms: Sparse,
     factor_reset_at_ms: Sparse,
+    password_reset_at_ms: Sparse,
 });
 
 document!(PasswordLink {

@@ -48,6 +48,7 @@ conversion!(struct Security = pb::Security {
     wrong_codes,
     new_devices: _,
     factor_reset_at_ms,
+    password_reset_at_ms,
     has_left_access,
 });
 conversion!(struct DeviceSummary = pb::DeviceSummary {

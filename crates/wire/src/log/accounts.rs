@@ -130,6 +130,7 @@ conversion!(struct Account = pb::AccountRow {
     password_changed_at_ms,
     promoted_at_ms,
     factor_reset_at_ms,
+    password_reset_at_ms,
 });
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,

@@ -81,6 +81,8 @@ pub struct Security {
     pub new_devices: Vec<DeviceSummary>,
     /// When an administrator removed the second factor, if this device has not shown that yet.
     pub factor_reset_at_ms: Option<u64>,
+    /// When an administrator reset the password and left the devices logged in, likewise.
+    pub password_reset_at_ms: Option<u64>,
     /// Only in an answer: revoked devices of this operator have added access to other accounts that
     /// still works.
     pub has_left_access: bool,
@@ -94,7 +96,8 @@ impl Security {
 
     /// The time of the newest notice, with which a device dismisses them all.
     pub fn newest_notice_ms(&self) -> Option<u64> {
-        self.new_devices.iter().map(|it| it.added_at_ms).chain(self.factor_reset_at_ms).max()
+        let added = self.new_devices.iter().map(|it| it.added_at_ms);
+        added.chain(self.factor_reset_at_ms).chain(self.password_reset_at_ms).max()
     }
 }
 

@@ -159,6 +159,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             new_devices: list(rng, 0, summary),
             has_left_access: rng.random(),
             factor_reset_at_ms: some(rng, RngExt::random),
+            password_reset_at_ms: some(rng, RngExt::random),
         }),
     }
 }

@@ -361,6 +361,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         password_changed_at_ms: some(rng, RngExt::random),
         promoted_at_ms: some(rng, RngExt::random),
         factor_reset_at_ms: some(rng, RngExt::random),
+        password_reset_at_ms: some(rng, RngExt::random),
     };
     rows::User {
         id: user(rng),

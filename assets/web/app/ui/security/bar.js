@@ -1,5 +1,5 @@
-// The bar that tells the user of new devices, wrong codes, a removed or missing second factor,
-// and unsaved recovery codes.
+// The bar that tells the user of new devices, wrong codes, a reset password, a removed or missing
+// second factor, and unsaved recovery codes.
 
 import { showDevices } from "../dialogs/devices.js";
 import { deviceLabel } from "../dialogs/revoke.js";
@@ -37,12 +37,13 @@ function newDevicesInWords(devices) {
  * @param {boolean} props.isEnrolled
  * @param {boolean} props.mustEnrol
  * @param {string} props.resetTime When an administrator removed the factor; empty if none has.
+ * @param {string} props.passwordResetTime Likewise for a reset of the password.
  * @param {string} props.newDevices
  * @param {Record<"showCodes" | "change" | "setUp" | "review" | "dismiss", () => unknown>} props.actions
  */
 function barView(props) {
-  const { hasUnsavedCodes, wrongCodes, isEnrolled, mustEnrol, resetTime, newDevices, actions } =
-    props;
+  const { hasUnsavedCodes, wrongCodes, isEnrolled, mustEnrol, newDevices, actions } = props;
+  const { resetTime, passwordResetTime } = props;
   const link = { class: "link-button" };
   return [
     hasUnsavedCodes &&
@@ -68,6 +69,14 @@ function barView(props) {
         " If you did not ask for that, report it.",
         !isEnrolled && button("Set it up again", actions.setUp, link),
         button("Dismiss", actions.dismiss, { ...link, name: "dismiss-reset" }),
+      ),
+    passwordResetTime !== "" &&
+      h(
+        "p",
+        { class: "password-reset" },
+        `An administrator reset your password (${passwordResetTime}).`,
+        " If you did not ask for that, report it.",
+        button("Dismiss", actions.dismiss, { ...link, name: "dismiss-password-reset" }),
       ),
     mustEnrol &&
       h(
@@ -112,9 +121,10 @@ export class SecurityBar {
     this.#shownCodes = codes;
     const { wrongCodes = 0, isRequired, isEnrolled, newDevices = [] } = model.security ?? {};
     const resetAtMs = model.security?.factorResetAtMs;
-    const devicesSeenMs = newDevices.reduce(
-      (ms, { addedAtMs }) => (addedAtMs > ms ? addedAtMs : ms),
-      resetAtMs ?? 0n,
+    const passwordResetAtMs = model.security?.passwordResetAtMs;
+    const addedAtMs = newDevices.map((device) => device.addedAtMs);
+    const devicesSeenMs = [resetAtMs ?? 0n, passwordResetAtMs ?? 0n, ...addedAtMs].reduce((a, b) =>
+      a > b ? a : b,
     );
     const props = {
       hasUnsavedCodes: codes !== undefined,
@@ -122,6 +132,7 @@ export class SecurityBar {
       isEnrolled: Boolean(isEnrolled),
       mustEnrol: Boolean(isRequired && !isEnrolled),
       resetTime: resetAtMs ? timeInWords(Number(resetAtMs), "date") : "",
+      passwordResetTime: passwordResetAtMs ? timeInWords(Number(passwordResetAtMs), "date") : "",
       newDevices: newDevicesInWords(newDevices),
       actions: {
         showCodes: () => showRecoveryCodes(chat, model),

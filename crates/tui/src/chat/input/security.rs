@@ -21,6 +21,7 @@ pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut V
     let lacks_factor = |security: &Security| security.is_required && !security.is_enrolled;
     let has_news = now.new_devices.iter().any(|it| !is_known(it.id, it.added_at_ms))
         || now.factor_reset_at_ms > before.factor_reset_at_ms
+        || now.password_reset_at_ms > before.password_reset_at_ms
         || (now.wrong_codes > 0 && before.wrong_codes == 0)
         || (lacks_factor(now) && !lacks_factor(&before));
     if !has_news {
@@ -35,8 +36,8 @@ pub(super) fn on_security(model: &mut Model, security: Security, effects: &mut V
     })));
 }
 
-/// Runs `/devices`: shows the new devices and any reset of the second factor, and tells the cluster
-/// that the user has seen them.
+/// Runs `/devices`: shows the new devices and any reset of the password or the second factor, and
+/// tells the cluster that the user has seen them.
 pub(super) fn devices(model: &mut Model, effects: &mut Vec<Effect>) {
     let security = &model.security;
     let Some(upto_ms) = security.newest_notice_ms() else {
@@ -49,6 +50,11 @@ pub(super) fn devices(model: &mut Model, effects: &mut Vec<Effect>) {
             false => "/factor sets up a new one",
         };
         lines.push(format!("An administrator removed your second factor. {since}"));
+    }
+    if security.password_reset_at_ms.is_some() {
+        lines.push("An administrator reset your password".to_owned());
+    }
+    if !lines.is_empty() {
         lines.push("If you did not ask for that, report it".to_owned());
     }
     if !security.new_devices.is_empty() {
@@ -63,6 +69,7 @@ pub(super) fn devices(model: &mut Model, effects: &mut Vec<Effect>) {
         Ok(()) => {
             model.security.new_devices.retain(|it| it.added_at_ms > upto_ms);
             model.security.factor_reset_at_ms.take_if(|at_ms| *at_ms <= upto_ms);
+            model.security.password_reset_at_ms.take_if(|at_ms| *at_ms <= upto_ms);
         }
         Err(why) => model.show_error(format!("The warning of new devices stays: {why}")),
     }));

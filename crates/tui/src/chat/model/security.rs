@@ -1,4 +1,5 @@
-//! Warnings about the user's account: new devices, wrong codes, and a removed or missing factor.
+//! Warnings about the user's account: new devices, wrong codes, a reset password, and a removed or
+//! missing factor.
 
 use super::Model;
 use rustchat_wire::message::DeviceSummary;
@@ -25,6 +26,10 @@ impl Model {
         }
         if security.factor_reset_at_ms.is_some() {
             let text = "An administrator removed your second factor".to_owned();
+            alerts.push(SecurityAlert { text, action: "/devices" });
+        }
+        if security.password_reset_at_ms.is_some() {
+            let text = "An administrator reset your password".to_owned();
             alerts.push(SecurityAlert { text, action: "/devices" });
         }
         if security.wrong_codes > 0 {

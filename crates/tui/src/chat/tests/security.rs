@@ -81,3 +81,15 @@ fn a_reset_of_the_factor_is_announced_once() {
     b.keys("/devices enter");
     b.shows("/factor sets up a new one");
 }
+
+#[test]
+fn a_reset_of_the_password_is_announced_once() {
+    let mut b = Bench::new(80, 24, 0);
+    let security = Security { password_reset_at_ms: Some(5000), ..Security::default() };
+    b.tell(ClientEvent::Security(security.clone()));
+    b.tell(ClientEvent::Security(security));
+    b.shows("An administrator reset your password");
+    assert_eq!(notifications(&b), 1);
+    b.keys("/devices enter");
+    b.shows("If you did not ask for that, report it");
+}
