@@ -277,8 +277,13 @@ impl RecentState {
     /// Like `record`, but splits the run into records of limited size.
     fn record_run(&mut self, run: &Run) {
         // Nothing would report deletions in a room that the user only reads without joining.
-        if !self.chats.contains_key(&run.conversation) {
-            return;
+        let Some(chat) = self.chats.get_mut(&run.conversation) else { return };
+        // Messages that are lost, or that a newer page leaps over, never reach the cache. They may
+        // have deleted any text in the file.
+        let last = chat.runs.back().map_or(Seq::ZERO, Run::last_seq);
+        if run.first_seq > last.next() || (run.is_lost() && run.last_seq() > last) {
+            self.bytes -= chat.runs.drain(..).map(|run| memory_of(&run)).sum::<usize>();
+            self.needs_rewrite = true;
         }
         // The file also has texts that are no longer in memory, and this may delete one of them.
         self.needs_rewrite |= run.bodies.iter().any(|body| body.kind == BodyKind::Deletion);

@@ -12,7 +12,7 @@ import { Code, Refusal, disconnected } from "../../../assets/web/app/protocol/co
 import { Feature, Kind, PLACEHOLDER_DEVICE, Role } from "../generated.js";
 
 const ID = new Uint8Array(1);
-const [ALICE, BOB] = [1n, 2n].map((number) => ({ cluster: ID, number }));
+const [ALICE, BOB, LOST] = [1n, 2n, 2n ** 64n - 1n].map((number) => ({ cluster: ID, number }));
 export const DEVICE = {
   id: ID,
   token: ID,
@@ -77,7 +77,7 @@ export class Room {
     };
   }
 
-  #runOf({ seq, text, kind, subject }) {
+  #runOf({ seq, text, kind, subject, isLost }) {
     const { number, ...id } = idOf(seq);
     const run = {
       ...id,
@@ -87,6 +87,7 @@ export class Room {
       atMs: number,
     };
     const body = { kind, data: toUtf8(text), refersTo: subject && idOf(subject) };
+    if (isLost) return { ...run, sender: LOST, bodies: [{ kind: Kind.DELETED, data: toUtf8("") }] };
     if (seq > this.removedTo) return { ...run, sender: BOB, senderName: "bob", bodies: [body] };
     const device = ((this.id << 64n) | PLACEHOLDER_DEVICE).toString(16).padStart(32, "0");
     const bodies = [{ kind: Kind.DELETED, data: ID }];

@@ -140,6 +140,22 @@ test("a deletion that overtakes an answer holds, also while the room cannot be r
   assert.deepEqual((await storedTexts()).slice(0, 2), ["first", ""]);
 });
 
+for (const isLost of [false, true]) {
+  const end = isLost ? "are lost with it" : "are back";
+  test(`a deletion that was missed takes effect once its replicas ${end}`, async (t) => {
+    const { wait, tab, room } = await saved(t, ["secret", "kept"]);
+    room.add("deleted", Kind.DELETION, 1);
+    room.isUnavailable = true;
+    tab.connect([room]);
+    await wait(SETTLE_MS);
+    assert("behindSinceMs" in (await records())[0].description);
+    room.log.at(-1).isLost = isLost;
+    room.isUnavailable = false;
+    await wait(SETTLE_MS);
+    assert.deepEqual((await storedTexts()).slice(0, 2), ["", "kept"]);
+  });
+}
+
 test("edits and reactions go with their message, also if that is too old to be saved", async (t) => {
   const { wait, tab, room } = await saved(t, numbered("line", 120));
   tab.receive(room.add("secret", Kind.EDIT, 2));

@@ -11,6 +11,11 @@ import { editedText } from "../text/file-line.js";
 const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.DELETED];
 /** Asks for the picture of an emoji. Some keyboards send it, others do not. */
 const EMOJI_SELECTOR = "\ufe0f";
+/** No user has this number. */
+const LOST_SENDER = 2n ** 64n - 1n;
+
+/** Whether it stands for messages that are lost on all replicas. @param {Run | Message} one */
+export const isLost = ({ sender }) => sender?.number === LOST_SENDER;
 
 export class Message {
   /** Its edits and reactions, by their keys. @type {Map<string, Message>} */

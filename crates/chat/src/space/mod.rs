@@ -12,6 +12,8 @@ pub const UNLIMITED: u64 = u64::MAX;
 pub(crate) const MESSAGE_OVERHEAD: u64 = 100;
 /// The low 64 bits of a placeholder's device ID. Notes have the cluster's generation there.
 pub const PLACEHOLDER_DEVICE: u64 = u64::MAX;
+/// The user number of the sender of lost-message markers. No user can have it.
+pub const LOST_SENDER: u64 = u64::MAX;
 
 /// How long messages are kept, and how many. 0: not set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -171,5 +173,10 @@ impl Run {
     /// are removed, too.
     pub fn is_placeholder(&self) -> bool {
         self.group == SYSTEM_GROUP && self.device == placeholder_device(self.conversation)
+    }
+
+    /// Whether this run stands for messages that are lost on all replicas.
+    pub const fn is_lost(&self) -> bool {
+        self.group == SYSTEM_GROUP && self.sender.number == LOST_SENDER
     }
 }

@@ -6,10 +6,11 @@ use crate::recent::{Generation, RecentCache};
 use crate::{ClientEvent, Connection, journal};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, Seq, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, SYSTEM_GROUP, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::{Kind, RoomRole};
+use rustchat_chat::space::LOST_SENDER;
 use rustchat_wire::message::{ConversationInfo, MarkEntry, Member, RoomInfo};
 use std::path::Path;
 
@@ -330,7 +331,22 @@ fn the_file_keeps_no_text_whose_deletion_the_cache_could_miss() {
     type Steps<'a> = &'a dyn Fn(&RecentCache);
     let secret = |id, seq| Run { bodies: vec![Body::text("secret")], ..run(id, seq, 1) };
     let deletion = |seq| Run { bodies: vec![Body::deletion(secret(1, 1).id(0))], ..run(1, seq, 1) };
-    let cases: [(&str, Steps<'_>); 4] = [
+    let cases: [(&str, Steps<'_>); 6] = [
+        ("a page beyond messages whose replicas are down", &|recent| {
+            recent.record(&ClientEvent::Messages(secret(1, 1)));
+            recent.flush();
+            recent.record_history(&[run(1, 500, 1)]);
+        }),
+        ("messages that are lost on all replicas", &|recent| {
+            recent.record(&ClientEvent::Messages(secret(1, 1)));
+            recent.flush();
+            let sender = UserId { cluster: WEST, number: LOST_SENDER };
+            recent.record(&ClientEvent::Messages(Run {
+                sender,
+                group: SYSTEM_GROUP,
+                ..run(1, 2, 1)
+            }));
+        }),
         ("a room that was not joined", &|recent| recent.record_history(&[secret(2, 1)])),
         ("a room that was left", &|recent| {
             recent.record(&ClientEvent::Messages(secret(1, 1)));

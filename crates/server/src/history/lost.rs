@@ -1,17 +1,15 @@
 //! Stand-ins for messages of which all copies are lost.
 
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, SYSTEM_GROUP, SeqRange, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, SeqRange, UserId};
 use rustchat_chat::messages::Run;
-use rustchat_chat::space::placeholders;
+use rustchat_chat::space::{LOST_SENDER, placeholders};
 
-/// The number and the name of the sender of stand-ins. No user can have either.
-const LOST_SENDER: u64 = u64::MAX;
-
+/// The name of the sender of stand-ins. No user can have it.
 const LOST_NAME: &str = "(lost)";
 
 /// Whether a run is a stand-in for messages of which all copies were lost.
 pub const fn is_lost(run: &Run) -> bool {
-    run.group == SYSTEM_GROUP && run.sender.number == LOST_SENDER
+    run.is_lost()
 }
 
 pub(super) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {

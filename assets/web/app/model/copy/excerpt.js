@@ -6,7 +6,7 @@
 import { concat, messageKey } from "../../protocol/bytes.js";
 import { metadataWith } from "../../protocol/codec.js";
 import { Kind } from "../../protocol/codes.js";
-import { Message } from "../message.js";
+import { Message, isLost } from "../message.js";
 
 /** @import { Pin, Run } from "../../generated.js" */
 /** @import { Kept } from "../../client/copy-store.js" */
@@ -129,15 +129,19 @@ function bounded({ runs, from, to, floor, fetchedPins }, rules) {
 
 /**
  * Adds messages. Of those beyond a gap, only the deletions have an effect.
- * @param {Kept} kept
+ * @param {Kept} before
  * @param {Run[]} added One from before the range must come with its changes.
  * @param {Rules} rules
  */
-export function merge(kept, added, rules) {
+export function merge(before, added, rules) {
+  const singles = added.flatMap(split);
+  // A message that was lost before it arrived may have been a deletion, so the excerpt starts anew.
+  const lost = singles.findLast((run) => isLost(run) && run.firstSeq > before.to);
+  const kept = lost ? emptyAt(lost.firstSeq - 1n) : before;
   let { from, to, floor } = kept;
   let { firstSeq } = rules;
   const bySeq = new Map(kept.runs.map((run) => [run.firstSeq, run]));
-  for (const run of added.flatMap(split)) {
+  for (const run of singles) {
     const { seq, isPlaceholder, isDeleted } = messageOf(run);
     if (isPlaceholder && seq >= firstSeq) firstSeq = seq + 1n;
     else if (isDeleted || !bySeq.has(seq)) bySeq.set(seq, run);

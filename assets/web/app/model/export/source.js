@@ -4,7 +4,7 @@ import { pause } from "../../client/time.js";
 import { Code, Kind, Refusal, hasCode } from "../../protocol/codes.js";
 import { editedText, fileLine } from "../../text/file-line.js";
 import { RETRY_MS, fetchMessage } from "../history.js";
-import { messagesOf } from "../message.js";
+import { isLost, messagesOf } from "../message.js";
 
 /** @import { Reader } from "../../client/client.js" */
 /** @import { Request } from "../../protocol/codec.js" */
@@ -18,8 +18,6 @@ const MOST_PAGE = 1024n;
 const PAGE_MS = 1000;
 /** Reading this many messages before the start is cheaper than another round trip. */
 const NEAR = 256n;
-/** No user has this number. It sends the stand-ins for lost messages. */
-const LOST_SENDER = 2n ** 64n - 1n;
 
 /**
  * Returns the pinned messages with their last texts, the newest first.
@@ -92,7 +90,7 @@ export class ExportSource {
       const kept = page.filter(({ isPlaceholder }) => !isPlaceholder);
       if (hasBegun && kept.length < page.length)
         this.caveats.add("Retention removed some messages during the export.");
-      if (kept.some(({ sender, atMs }) => sender?.number === LOST_SENDER && atMs >= fromMs))
+      if (kept.some((message) => isLost(message) && message.atMs >= fromMs))
         this.caveats.add("Some messages were lost with all their copies.");
       hasBegun ||= kept.length > 0;
       yield kept;
