@@ -228,6 +228,7 @@ test("a policy logs nobody out, and new devices enrol as they log in", async (t)
 
   const leaks = watchLeaks();
   const carol = await visit(t, `${cluster.url(1)}/#invite=`, { viewport: PHONE, ...leaks });
+  await becomes(() => carol.text("small[aria-live]"), "Four unrelated words are hard to guess.");
   await carol.logIn("carol", "plum anchor");
   await becomes(() => carol.text(".problem"), /at least 20 characters/);
   assert.doesNotMatch(await carol.text("form"), /At least 8/);

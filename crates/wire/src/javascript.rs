@@ -59,7 +59,6 @@ const CODES: &[Refusal] = &[
     Refusal::HistoryUnavailable,
     Refusal::CodeNeeded,
     Refusal::EnrolmentNeeded,
-    Refusal::PasswordTooShort,
 ];
 /// The page lacks the sentences of these refusals, so servers send them along.
 pub const EXPLAINED: &[Refusal] = {

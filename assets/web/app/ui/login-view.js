@@ -155,8 +155,6 @@ export class LoginView {
     if (this.#isAsking && !isBusy) closeDialogs();
     // Password managers store the name only if it is in a field.
     this.#name.readOnly = mode === "welcome";
-    if (this.#chat.status.problem?.code === Code.PASSWORD_TOO_SHORT)
-      this.#newPassword.setPolicy(undefined);
     const { firstChild, lastChild } = this.#fields;
     const step = this.#step?.draw();
     const inputs = {

@@ -11,8 +11,8 @@ const LEAST_CHARACTERS = 8;
 export class NewPassword {
   #inputs;
   #userName;
-  /** Missing if the cluster requires more than LEAST_CHARACTERS, but has not said how many. @type {number | undefined} */
-  #least = LEAST_CHARACTERS;
+  /** Missing before the login, when the cluster's policy is unknown. @type {number | undefined} */
+  #least;
   #hint = h("small", { "aria-live": "polite" });
   #show = h("input", { name: "show", type: "checkbox", change: () => this.#setType() });
 
@@ -38,17 +38,20 @@ export class NewPassword {
     ];
   }
 
-  /** @param {number | undefined} least The cluster's minimum length; missing if it is unknown. */
+  /** @param {number} least The cluster's minimum length. */
   setPolicy(least) {
-    this.#least = least === undefined ? undefined : Math.max(least, LEAST_CHARACTERS);
+    this.#least = Math.max(least, LEAST_CHARACTERS);
     this.#drawHint();
   }
 
   /** Throws if the user must correct it. Otherwise hides it, so that nothing takes it for text. */
   read() {
     const [password, repeated] = this.#inputs.map(({ value }) => preparedPassword(value));
-    if (this.#least && [...password].length < this.#least)
-      throw new Error(`this password is too short: use at least ${this.#least} characters`);
+    const least = this.#least ?? LEAST_CHARACTERS;
+    if ([...password].length < least) {
+      const caveat = this.#least ? "" : ", or more if your administrator requires it";
+      throw new Error(`this password is too short: use at least ${least} characters${caveat}`);
+    }
     if (password !== repeated) throw new Error("the two passwords differ: type them again");
     this.#hide();
     return password;
