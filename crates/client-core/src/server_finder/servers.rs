@@ -8,11 +8,12 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial;
-use rustchat_net::dial::Patience;
+use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::tls::{Fingerprint, KeyChanged};
 use rustchat_wire::message::{Purpose, Reply, Where};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -66,17 +67,8 @@ impl ServerFinder {
         let named = servers.iter().any(|server| server.parse::<SocketAddr>().is_err());
         let mut deadline =
             Instant::now() + 2 * QUERY_TIMEOUT + if named { DNS_TIMEOUT } else { Duration::ZERO };
-        let from = self.finding.from;
-        let security = self.security();
         let ask = |server: String| async move {
-            let conn = dial::dial_with(
-                Patience::Short,
-                from,
-                &server,
-                DNS_TIMEOUT,
-                QUERY_TIMEOUT,
-                security,
-            );
+            let conn = self.dial(&server);
             let answer = dial::ask_over(conn, Purpose::Where, QUERY_TIMEOUT, None).await;
             (server, answer)
         };
@@ -110,16 +102,19 @@ impl ServerFinder {
         }
     }
 
+    async fn dial(&self, server: &str) -> io::Result<Conn> {
+        let from = self.finding.from;
+        dial::dial_with(Patience::Short, from, server, DNS_TIMEOUT, QUERY_TIMEOUT, self.security())
+            .await
+    }
+
     /// Asks a server without a leader for its status.
     async fn survivor(&self, address: String) -> Option<Survivor> {
-        let from = self.finding.from;
-        let security = self.security();
-        let conn =
-            dial::dial_with(Patience::Short, from, &address, DNS_TIMEOUT, QUERY_TIMEOUT, security);
+        let conn = self.dial(&address);
         let (answer, key) =
             dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
         let Reply::Status(status) = answer else { return None };
-        Some(Survivor { address, security: security.expecting(key), status: *status })
+        Some(Survivor { address, security: self.security().expecting(key), status: *status })
     }
 
     fn on_answer(
@@ -223,19 +218,10 @@ impl ServerFinder {
         &self,
         instead: BTreeMap<String, ServerAnswer>,
     ) -> Result<FoundServer, FindError> {
-        let from = self.finding.from;
-        let security = self.security();
         let mut lost = None;
         for (server, reply) in instead.into_iter().take(STAND_INS) {
             // Any server of the cluster will do, because all of them describe it in the same way.
-            let conn = dial::dial_with(
-                Patience::Short,
-                from,
-                &server,
-                DNS_TIMEOUT,
-                QUERY_TIMEOUT,
-                security,
-            );
+            let conn = self.dial(&server);
             let (welcome, key) = match dial::identify(conn, QUERY_TIMEOUT).await {
                 Ok(identified) => identified,
                 Err(error) => {
