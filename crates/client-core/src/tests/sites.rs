@@ -25,6 +25,8 @@ use tokio::time::timeout;
 /// The server that leads. It redirects clients to the other one.
 const LEADER: usize = 0;
 const FOLLOWER: usize = 1;
+/// Only in a cluster of three.
+const OTHER_FOLLOWER: usize = 2;
 
 #[derive(Default)]
 struct Script {
@@ -32,16 +34,22 @@ struct Script {
     term: u64,
     drained: Option<usize>,
     dead: Option<usize>,
+    /// This server has lost the leader, and says so when it gets a message.
+    leaderless: Option<usize>,
     redirects: u32,
 }
 
 impl Script {
     fn answer(&mut self, own: usize, request: &Request) -> Option<Reply> {
         let servers = self.servers.clone();
+        let voters = u32::try_from(servers.len()).unwrap();
+        let has_leader = self.leaderless != Some(own);
+        let leader = has_leader.then_some(NodeId(1));
+        let state = ClusterState { leader, term: self.term, live: voters, voters };
         Some(match request {
             _ if self.dead == Some(own) => return None,
             Request::Hello(hello) if hello.purpose == Purpose::Where => {
-                let leader = Some(servers[LEADER].clone());
+                let leader = has_leader.then(|| servers[LEADER].clone());
                 Reply::Where(Where { leader, servers, far_apart: true, ..Where::default() })
             }
             Request::Hello(hello) if !hello.placed || self.drained == Some(own) => {
@@ -51,12 +59,7 @@ impl Script {
             Request::Hello(_) => Reply::Welcome(Welcome {
                 features: ServerFeatures::FAR_APART,
                 node_id: servers[own].node_id,
-                state: ClusterState {
-                    leader: Some(NodeId(1)),
-                    term: self.term,
-                    live: 2,
-                    voters: 2,
-                },
+                state,
                 servers,
                 ..welcome()
             }),
@@ -66,6 +69,7 @@ impl Script {
             Request::Resume { .. } => {
                 Reply::Ready(Ready { window: 16, window_bytes: 4096, ..Ready::default() })
             }
+            Request::Send { .. } if !has_leader => Reply::Cluster(state),
             Request::Ping(token) => Reply::Pong(*token),
             _ => return None,
         })
@@ -83,8 +87,12 @@ struct Cluster {
 #[expect(clippy::disallowed_methods, reason = "it runs on real sockets")]
 impl Cluster {
     fn start() -> Self {
+        Self::of(2)
+    }
+
+    fn of(servers: u32) -> Self {
         let mut cluster = Self::default();
-        for (own, node_id) in [(LEADER, NodeId(1)), (FOLLOWER, NodeId(2))] {
+        for (own, node_id) in (1..=servers).map(NodeId).enumerate() {
             let socket = TcpSocket::new_v4().unwrap();
             socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
             let listener = Arc::new(socket.listen(8).unwrap());
@@ -195,4 +203,25 @@ async fn a_silent_server_is_left_before_its_timeout_although_the_others_still_he
     cluster.script.lock().dead = Some(own);
     client.send(Target::User(BOB), Body::text("anybody there?")).await.unwrap();
     assert_ne!(next_server(&mut events).await, own);
+}
+
+#[tokio::test]
+#[ignore = "slow: tests/all"]
+async fn a_leaderless_server_is_left_for_a_follower_without_a_detour_through_the_leader() {
+    let cluster = Cluster::of(3);
+    let (client, mut events) = Client::start(cluster.config(LEADER)).unwrap();
+    assert_eq!(next_server(&mut events).await, FOLLOWER);
+    cluster.script.lock().dead = Some(LEADER);
+    cluster.script.lock().leaderless = Some(FOLLOWER);
+    client.send(Target::User(BOB), Body::text("anybody there?")).await.unwrap();
+    let is_attempt = |event: &ClientEvent| {
+        matches!(event, ClientEvent::Connection(Connection::Connecting { .. }))
+    };
+    let ClientEvent::Connection(Connection::Connecting { to }) =
+        until(&mut events, "a move", is_attempt).await
+    else {
+        unreachable!()
+    };
+    assert_eq!(to, cluster.script.lock().servers[OTHER_FOLLOWER].for_clients());
+    assert_eq!(next_server(&mut events).await, OTHER_FOLLOWER);
 }
