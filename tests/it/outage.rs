@@ -315,7 +315,7 @@ fn a_device_that_the_server_does_not_know_keeps_its_token() {
         config.account.password = None;
         let options = StartOptions::new().read_in_outage(true);
         let (client, mut events) = Client::start_with(config, &options).unwrap();
-        waits(&mut events, "this device is not logged in there").await;
+        waits(&mut events, "cannot verify this device's login").await;
         cluster.up(2);
         may_write(&client, &mut events).await;
     });

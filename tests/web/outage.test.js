@@ -76,6 +76,38 @@ test("a new device says that it cannot log in, and logs in when the majority is 
   for (const tab of [byPassword, byLink]) await tab.page.waitForSelector(".message");
 });
 
+test("a server without a majority wipes the offline cache only of a revoked login", async (t) => {
+  const cluster = await Cluster.start(t);
+  await cluster.send("bob", "#ops", ["the runbook"]);
+  const isCached = (tab, expected = ["the runbook"]) =>
+    becomes(() => tab.storedOf(["the runbook"]), expected);
+  const revoked = await Tab.join(t, cluster, "dan");
+  await isCached(revoked);
+  await revoked.installed();
+  await revoked.page.goto("about:blank");
+  await cluster.run(["user", "revoke", "dan", "--all"]);
+  const again = await Tab.join(t, cluster, "alice");
+  await cluster.run(["user", "revoke", "alice", "--all"]);
+  await becomes(() => again.text("h1"), "Log in");
+
+  // The commands above have waited until all servers knew of the revocations.
+  await cluster.kill(3);
+  await again.logIn("alice");
+  const fresh = await Tab.join(t, cluster, "carol");
+  for (const tab of [again, fresh]) await isCached(tab);
+  await Promise.all([cluster.kill(1), cluster.kill(2)]);
+  await fresh.say("written in the outage");
+  cluster.up(3);
+  await revoked.page.goto(cluster.url(1));
+  await isCached(revoked, []);
+  await becomes(() => fresh.text(".banner"), /cannot verify this device's login.*saved copy/s);
+  await becomes(() => again.text(".banner"), /rejects this device.*saved copy/s);
+  for (const tab of [again, fresh]) await isCached(tab);
+
+  cluster.up(1);
+  await becomes(async () => (await again.messages()).at(-1), "written in the outage");
+});
+
 test("the page leaves a frozen server, reads without a majority, and writes without any server", async (t) => {
   const cluster = await Cluster.start(t);
   const alice = await Tab.join(t, cluster, "alice");

@@ -292,14 +292,17 @@ export class Driver {
     if (this.#stop.signal.aborted || (error instanceof Renewed && this.#credentials)) return;
     const retryAfterMs = error instanceof SentAway ? error.retryAfterMs : 0;
     const isLoggedOut = hasCode(error, Code.UNKNOWN_DEVICE, Code.BAD_CREDENTIALS);
-    // A server without a leader may be behind, so its refusal is final only for the saved copy.
-    if (isLoggedOut && (await dropCopy())) this.#emit({ type: "copy" });
+    // A server without a leader rejects a device that it knows as revoked. It may have missed a
+    // later login, so that is final only for the offline cache of a device that has logged in once.
+    const mayBeOutdated = session.isReadOnly && session.device.hasEarlierLogin;
+    if (isLoggedOut && !mayBeOutdated && (await dropCopy())) this.#emit({ type: "copy" });
     const isTemporary = session.isReadOnly || hasCode(error, Code.DISCONNECTED, Code.OVERLOADED);
     if (!(error instanceof Refusal) || isTemporary) {
       // This is how a read-only session ends when a leader is back.
       const mayReturn = session.isReadOnly && error instanceof SentAway && retryAfterMs === 0;
       if (!mayReturn) this.#servers.rest(session.connection.url, retryAfterMs);
-      if (!session.isReady && !hasCode(error, Code.DISCONNECTED))
+      if (isLoggedOut) this.#problem = { text: "No majority, and a server rejects this device." };
+      else if (!session.isReady && !hasCode(error, Code.DISCONNECTED))
         this.#problem = { text: explain(error) };
       this.#delayLogin(session.cluster);
       const retryAt = performance.now() + retryAfterMs;

@@ -93,7 +93,8 @@ export async function logIn(device, credentials, welcome, ask) {
   if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
   listener?.onAccepted();
   await storage.chooseCopy(keepsCopy);
-  const loggedIn = { ...device, token, account: { user, name } };
+  const hasEarlierLogin = device.account !== undefined;
+  const loggedIn = { ...device, token, hasEarlierLogin, account: { user, name } };
   const previous = await storage.load("device");
   if (!previous?.account || isSameUser(previous, loggedIn, welcome)) {
     await replaceDevice(loggedIn);

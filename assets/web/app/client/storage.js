@@ -18,6 +18,7 @@ import { transact } from "./database.js";
  * @property {bigint} nextNumber
  * @property {CryptoKeyPair} [keys] Missing in browsers without Ed25519.
  * @property {Bytes} [token] Missing while it is logged out.
+ * @property {boolean} [hasEarlierLogin] It had another token before, which may have been revoked.
  * @property {{user: UserId, name: string}} [account]
  * @property {{id: Bytes, generation: bigint, name: string}} [cluster]
  */

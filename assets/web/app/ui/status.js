@@ -22,7 +22,9 @@ function trouble({ status: { server, problem }, copy }) {
   const cluster = server?.cluster;
   if (copy?.atMs) {
     const saved = `This is a saved copy from ${timeInWords(copy.atMs, "date")}.`;
-    return problem ? `${problem.text} ${saved} Still connecting…` : `No server answers. ${saved}`;
+    if (!problem) return `No server answers. ${saved}`;
+    // A server's texts have no full stop.
+    return `${problem.text.replace(/\.?$/, ".")} ${saved} Still connecting…`;
   }
   if (!cluster) return problem?.text ?? "No server answers. Trying all of them.";
   if (hasMajority(cluster) && !hasLeader(cluster)) return "The servers are electing a leader.";

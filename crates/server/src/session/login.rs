@@ -620,8 +620,20 @@ impl Session {
                     FactorUse::None,
                 );
             }
-            Err(refusal) => self.refuse_login(refusal, ""),
+            Err(refusal) if self.is_revoked(device) => self.refuse_login(refusal, ""),
+            // The device may have logged in after this server lost its leader.
+            Err(refusal) => {
+                self.record_failed_login(LoginResult::Refused(refusal));
+                let node_id = self.context.node_id;
+                self.close_with(&format!(
+                    "no majority, and server {node_id} cannot verify this device's login"
+                ));
+            }
         }
+    }
+
+    fn is_revoked(&self, device: DeviceId) -> bool {
+        self.context.state.read(|r| r.state.device(device).is_some_and(|it| it.row.revoked))
     }
 
     pub(super) fn on_barrier(&mut self, result: Result<(), Failure>, now: Instant) {

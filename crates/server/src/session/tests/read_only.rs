@@ -122,20 +122,26 @@ fn the_local_state_decides_who_may_read() {
         passwords: 0,
         proof: Default::default(),
     });
-    for (log, device, login, expected) in [
-        (vec![], 2, token("bob", 2), None),
-        (vec![], 2, token("bob", 1), Some(Refusal::BadCredentials)),
-        (vec![], 2, token("alice", 2), Some(Refusal::BadCredentials)),
-        (vec![], 9, token("bob", 2), Some(Refusal::UnknownDevice)),
-        (vec![with_key], 2, token("bob", 2), Some(Refusal::BadCredentials)),
-        (change(Action::Revoke(vec![DEVICE])), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
-        (change(Action::Disable), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
-        (change(Action::Delete), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
-    ] {
-        let mut session = new_session(&server(log.clone()), ALONE);
+    let log_in = |log: &[Command], device, login| {
+        let mut session = new_session(&server(log.to_vec()), ALONE);
         drop(greet(&mut session, device, ClientFeatures::READ_ONLY));
-        assert_eq!(refusal(&outputs_after(&mut session, login)), expected, "{log:?}");
-        assert_eq!(session.is_logged_in(), expected.is_none());
+        (outputs_after(&mut session, login), session.is_logged_in())
+    };
+    assert!(log_in(&[], 2, token("bob", 2)).1);
+    for action in [Action::Revoke(vec![DEVICE]), Action::Disable, Action::Delete] {
+        let (outputs, is_logged_in) = log_in(&change(action), 2, token("bob", 2));
+        assert_eq!((refusal(&outputs), is_logged_in), (Some(Refusal::UnknownDevice), false));
+    }
+    // Each of these could be a login that this server has missed, so its answer is not final.
+    for (log, device, login) in [
+        (vec![], 2, token("bob", 1)),
+        (vec![], 2, token("alice", 2)),
+        (vec![], 9, token("bob", 2)),
+        (vec![with_key], 2, token("bob", 2)),
+    ] {
+        let (outputs, is_logged_in) = log_in(&log, device, login);
+        assert!(is_sent_away(&outputs) && refusal(&outputs).is_none(), "{outputs:?}");
+        assert!(!is_logged_in);
     }
 }
 
