@@ -28,6 +28,9 @@ pub(crate) struct SavedChat {
     pub title: String,
     /// The conversation ID; empty before the first message.
     pub id: String,
+    /// The ID before a restore, which queued messages may still have.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub former_id: Option<u64>,
     pub starred: bool,
     /// It differs from `starred` until a server has that, also in the files of version 0.3.0.
     pub starred_on_servers: bool,

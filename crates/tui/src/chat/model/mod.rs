@@ -189,7 +189,8 @@ impl Model {
     pub(super) fn chat_for(&mut self, to: &Recipient) -> ChatKey {
         let found = match to {
             Recipient::Known(Target::Conversation(id)) => {
-                self.chats.by_id(*id).map(|chat| chat.key)
+                let former = || self.chats.iter().find(|chat| chat.former_id == Some(*id));
+                self.chats.by_id(*id).or_else(former).map(|chat| chat.key)
             }
             Recipient::Known(Target::User(peer)) => {
                 self.chats.iter().find(|c| c.peer == Some(*peer)).map(|chat| chat.key)

@@ -75,8 +75,8 @@ impl Model {
         let mut all = self.saved.memory.conversations.iter();
         let found = match to {
             Recipient::Known(Target::Conversation(id)) => {
-                let id = id.to_string();
-                all.find(|(_, saved)| saved.id == id)
+                let text = id.to_string();
+                all.find(|(_, saved)| saved.id == text || saved.former_id == Some(id.0))
             }
             Recipient::Known(Target::User(user)) => {
                 let name = format!("user {user}");
@@ -120,6 +120,7 @@ impl Model {
     fn recall_from(&mut self, key: ChatKey, name: &str) {
         let Some(saved) = self.saved.memory.conversations.remove(name) else { return };
         let Some(chat) = self.chats.by_key_mut(key) else { return };
+        chat.former_id = chat.former_id.or(saved.former_id.map(ConversationId));
         chat.draft.tray.append(saved.tray);
         chat.attention
             .seen
@@ -227,6 +228,7 @@ impl Chat {
         SavedChat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
+            former_id: self.former_id.map(|id| id.0),
             starred: favourite.get(),
             starred_on_servers: favourite.unsent().map_or(favourite.get(), |on| !on),
             closed: self.listing.is_closed,

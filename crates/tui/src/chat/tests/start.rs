@@ -72,3 +72,26 @@ fn an_open_chat_drops_what_retention_has_removed() {
     assert!(screen.contains("no longer kept") && screen.contains("recent"), "{screen}");
     assert_eq!((screen.contains("old"), requests), (false, 5));
 }
+
+#[test]
+fn a_queued_message_keeps_its_recipient_although_a_restore_has_lost_the_conversation() {
+    let with_unsent = |b: &Bench| -> Vec<String> {
+        let chats = b.model.chats.iter().filter(|chat| !chat.own.pending.is_empty());
+        chats.map(|chat| chat.title.clone()).collect()
+    };
+    let mut b = Bench::new(80, 24, 0);
+    b.queue(1, 1, "are you there?");
+    b.tell(ClientEvent::Restored { backup: true, began_ms: 7, positions: Default::default() });
+    b.refuse(1, Refusal::NoSuchConversation);
+    assert_eq!(with_unsent(&b), ["bob"]);
+
+    let mut next = Bench::cold(80, 24);
+    next.model.restore(b.model.memory());
+    next.waiting = b.waiting.clone();
+    next.report_waiting();
+    next.report_waiting();
+    assert_eq!(with_unsent(&next), ["bob"]);
+    assert_eq!(next.model.chats.iter().count(), 1);
+    let to_bob = Recipient::Known(Target::User(user(BOB)));
+    assert_eq!(next.model.chats.iter().next().unwrap().recipient(), Some(to_bob));
+}

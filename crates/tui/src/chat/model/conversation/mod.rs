@@ -116,6 +116,8 @@ pub(crate) struct Chat {
     pub key: ChatKey,
     /// `None` until the first message is committed.
     pub id: Option<ConversationId>,
+    /// The ID that a direct conversation had before a restore. Queued messages still have it.
+    pub former_id: Option<ConversationId>,
     /// The other member of a direct conversation.
     pub peer: Option<UserId>,
     /// `None` for a direct conversation.
@@ -180,7 +182,7 @@ impl Chat {
         // A direct conversation is found again by its peer. Its ID may now belong to another
         // conversation.
         if self.peer.is_some() {
-            self.id = None;
+            self.former_id = self.id.take().or(self.former_id);
         }
         if let Some(room) = &mut self.room {
             room.forget_counts();
