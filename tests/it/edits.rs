@@ -237,3 +237,52 @@ fn another_cluster_gets_no_edit_of_an_earlier_message_and_follows_deleted_topics
     assert!(seen.contains("topic pay") && !seen.contains(SECRET), "{seen}");
     has_no_secret(&mut east);
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_deletion_reaches_a_cluster_that_no_longer_shares_the_room_or_its_author_is_told() {
+    let (mut west, mut east) = linked(Stores::Embedded);
+    let alice = west.person("alice");
+    let bob = east.person("bob");
+    alice.register();
+    bob.register();
+    create(&west, &["board", "--private", "--owner", "alice"]);
+    west.done(&["rooms", "set", "board", "--topic", "pay"]);
+    wait_until(SOON, "the east is invited", || {
+        let output = west.rustchat(&["rooms", "role", "board", "*@east", "member"]);
+        output.status.success().then_some(())
+    });
+    wait_until(SOON, "bob joins", || {
+        bob.run(&["--send", "#board@west"], &[]).status.success().then_some(())
+    });
+    bob.send("#board@west", &["hello"]);
+    west.done(&["rooms", "set", "board", "--topic", "a secret topic"]);
+    west.done(&["rooms", "set", "board", "--topic", "salaries"]);
+    let shared = alice.send("#board", &["the secret word", "second", "third"]);
+    wait_until(SOON, "the messages arrive", || {
+        export(&bob, "#board@west").contains("third").then_some(())
+    });
+    let delete = |id: &str| ends(&alice.run(&["--send", "#board", "--delete", id], &[]), 0);
+    delete(&topic_note(&alice, "#board", "a secret topic"));
+    west.done(&["rooms", "role", "board", "*@east", "none"]);
+    let internal = alice.send("#board", &["internal"]);
+    let printed = delete(&shared[0].id);
+    assert!(!printed.contains("east"), "{printed}");
+    let tail = bob.tail();
+    alice.send("bob@east", &["the end"]);
+    wait_until(SOON, "the deletion has arrived", || {
+        tail.messages().iter().any(|message| message.text == "the end").then_some(())
+    });
+    drop(tail);
+
+    west.done(&["link", "distrust", "east"]);
+    let printed = delete(&shared[1].id);
+    assert!(printed.contains("does not reach east"), "{printed}");
+    let printed = delete(&internal[0].id);
+    assert!(!printed.contains("east"), "{printed}");
+    let erased = west.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
+    let printed = ends(&erased, 0);
+    assert!(printed.contains("east still stores messages"), "{printed}");
+    has_no_secret(&mut west);
+    has_no_secret(&mut east);
+}

@@ -3,6 +3,7 @@
 
 use crate::harness::{Cluster, Setup, Terminal, ends, wait_until, watch};
 use crate::operators::{get, probes::alerts_know};
+use rustchat_net::tls::Fingerprint;
 use serde_json::Value;
 use std::net::TcpListener;
 use std::time::Duration;
@@ -315,4 +316,51 @@ fn on_a_terminal_a_person_compares_the_key_and_says_yes() {
         assert_eq!(terminal.ended(SOON) == 0, answer == "yes");
         assert_eq!(west.link("east").is_some(), answer == "yes", "{}", terminal.text());
     }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_link_survives_a_new_certificate_authority_once_its_key_is_pinned() {
+    let (west, mut east) = west_and_east();
+    west.trusts(east.address(1), &east.fingerprint());
+    east.trusts(west.address(1), &west.fingerprint());
+    let alice = west.person("alice");
+    let bob = east.person("bob");
+    bob.register();
+    alice.send("bob@east", &["before"]);
+    bob.send("alice@west", &["hello"]);
+
+    east.kill(1);
+    std::fs::remove_dir_all(east.home().join("keys")).unwrap();
+    east.done(&["keys", "init"]);
+    east.up(1);
+    east.leader();
+    alice.send("bob@east", &["queued"]);
+    let at = east.address(1).to_string();
+    let key = east.fingerprint();
+    let printed = west.fails(AUTH, &["link", "trust", &at, "--fingerprint", &key]);
+    assert!(printed.contains("THE KEY HAS CHANGED") && printed.contains("link rekey"), "{printed}");
+    west.fails(USAGE, &["link", "rekey", "east"]);
+    assert_ne!(west.link("east").unwrap()["fingerprint"], key);
+
+    west.done(&["link", "rekey", "east", "--fingerprint", &key]);
+    let is_up = || {
+        let both = [west.link("east")?, east.link("west")?];
+        both.iter().all(|link| link["state"] == "up" && link["queued"] == 0).then_some(())
+    };
+    wait_until(Duration::from_secs(60), "the links are up, with nothing queued", is_up);
+    let bob = east.person("bob").elsewhere("new laptop");
+    let history = ends(&bob.command("export", &["alice@west"]), 0);
+    assert!(["before", "hello", "queued"].iter().all(|text| history.contains(text)), "{history}");
+
+    // Connections that were authenticated with a key end when another one is pinned.
+    let other = Fingerprint::from([7; 32]).to_string();
+    west.done(&["link", "rekey", "east", "--fingerprint", &other]);
+    alice.send("bob@east", &["withheld"]);
+    wait_until(Duration::from_secs(60), "both directions are down", || {
+        let both = [west.link("east")?, east.link("west")?];
+        both.iter().all(|link| link["state"] == "down").then_some(())
+    });
+    let history = ends(&bob.command("export", &["alice@west"]), 0);
+    assert!(!history.contains("withheld"), "{history}");
 }

@@ -69,6 +69,7 @@ pub enum LinkAction {
     Trust,
     Distrust,
     Resume,
+    Rekey,
 }
 
 #[derive(Deserialize, Serialize)]

@@ -2,7 +2,7 @@
 //! name, ID, key or the address of a server. Each decision goes through the log.
 
 use crate::caller::Operator;
-use crate::propose::{commit, current_node};
+use crate::propose::{commit, current_node, noting_no_change};
 use crate::reply::{AdminError, Reply};
 use axum::Json;
 use axum::extract::State;
@@ -10,6 +10,7 @@ use futures::future::join_all;
 use rustchat_admin_api::cluster::{LinkAction, LinkRequest};
 use rustchat_admin_api::{Answer, ResultCode};
 use rustchat_chat::command::{Command, ObserveCluster, TrustCluster};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_chat::links::{Link, Trust};
@@ -34,6 +35,7 @@ pub(crate) async fn handle(
         LinkAction::Trust => trust(server, &request).await,
         LinkAction::Distrust => distrust(server, &request.who).await,
         LinkAction::Resume => resume(server, &request.who).await,
+        LinkAction::Rekey => rekey(server, &request).await,
     }
 }
 
@@ -149,7 +151,8 @@ async fn cluster_at(server: &ServerHandle, address: &str) -> Result<ObserveClust
             let key = Fingerprint::from(observed.key);
             Err(AdminError::forbidden(format!(
                 "THE KEY HAS CHANGED: {address} claims to be {} ({cluster}), whose key is \
-                 {pinned}, but it has {key}",
+                 {pinned}, but it has {key}. If its administrator confirms that they have replaced \
+                 the key, pin the new one with `rustchat link rekey`",
                 display_name(link)
             )))
         }
@@ -310,6 +313,41 @@ async fn distrust(server: &ServerHandle, who: &str) -> Reply {
     };
     let text = format!("{} is not trusted any more; its messages stay", display_name(&link));
     commit(server, &[Command::Distrust { cluster }], is_applied).await.map(|()| Answer::done(text))
+}
+
+/// Pins a key that the administrator gives. The other cluster is not asked for it, because whoever
+/// has stolen the old key may be the one who answers.
+async fn rekey(server: &ServerHandle, request: &LinkRequest) -> Reply {
+    let given = request.fingerprint.as_ref();
+    let given =
+        given.ok_or_else(|| AdminError::malformed("the new key's fingerprint is missing"))?;
+    let key = given.parse::<Fingerprint>().map_err(AdminError::malformed)?;
+    let new = key.into();
+    let link = server.state.read(|r| find(&r.state, &request.who))?;
+    let name = display_name(&link);
+    let cluster = link.cluster;
+    if link.trust == Trust::Seen {
+        return Err(AdminError::refused(format!(
+            "{name} was never trusted: use `rustchat link trust HOST:PORT`"
+        )));
+    }
+    let outcome = |chat: &Chat| {
+        if let Err(why) = chat.require(Feature::LinkRekeying) {
+            return Some(Err(AdminError::refused(why.to_string())));
+        }
+        if let Some(other) = chat.other_link_with_key(cluster, new) {
+            let other = display_name(other);
+            return Some(Err(AdminError::refused(format!("{key} is the key of {other}"))));
+        }
+        chat.link(cluster).is_some_and(|link| link.key == new).then_some(Ok(()))
+    };
+    // Older servers would stop at the command, so it is not proposed if the outcome is known.
+    match server.state.read(|r| outcome(&r.state)) {
+        Some(known) => known?,
+        None => commit(server, &[Command::Rekey { cluster, old: link.key, new }], outcome).await?,
+    }
+    let text = format!("{name} ({cluster}) must now have the key {key}");
+    Ok(Answer::done(noting_no_change(text, link.key == new)))
 }
 
 async fn resume(server: &ServerHandle, who: &str) -> Reply {

@@ -103,6 +103,13 @@ pub enum Command {
         cluster: ClusterId,
         former: Vec<ClusterId>,
     },
+    /// Replaces the pinned key of another cluster, if it still is `old`. Proposed from
+    /// [`Feature::LinkRekeying`] on.
+    Rekey {
+        cluster: ClusterId,
+        old: [u8; 32],
+        new: [u8; 32],
+    },
     /// Raises the format of the replicated state. Proposed once all members support the format. A
     /// server that does not support it must stop at this command.
     SetFormat(Format),

@@ -91,6 +91,14 @@ pub enum Feature {
     SecondFactor,
     /// The push key can be replaced, and each subscription remembers its key.
     PushKeyRotation,
+    /// Deletions reach the copy of a room that is no longer shared.
+    EndedCopies,
+    /// The exported settings of a room are stored without its topic.
+    UnstoredTopics,
+    /// After a restore, a room's owner and its copies agree again on who is a member.
+    RestoredMembers,
+    /// An administrator can replace the pinned key of another cluster.
+    LinkRekeying,
 }
 
 impl Feature {
@@ -109,7 +117,8 @@ impl Feature {
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
             | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
-            | SecondFactor | PushKeyRotation => 8,
+            | SecondFactor | PushKeyRotation | EndedCopies | UnstoredTopics | RestoredMembers
+            | LinkRekeying => 8,
         })
     }
 }

@@ -562,7 +562,8 @@ pub struct RoomMember {
     pub notify: Notify,
     /// May write although the room is moderated.
     pub voiced: bool,
-    /// Seq at which they joined; 0 if they never have.
+    /// Seq at which they joined; 0 if they never have. For `*@cluster`: the seq at which the room
+    /// last stopped being shared with that cluster.
     pub since: Seq,
     /// Seq of the first message that they may see.
     pub visible_from: Seq,

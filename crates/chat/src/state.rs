@@ -129,6 +129,9 @@ impl State {
                 }
                 Command::Trust(decision) => self.trust(&mut changes, decision),
                 Command::Distrust { cluster } => self.distrust(&mut changes, *cluster),
+                Command::Rekey { cluster, old, new } => {
+                    self.rekey(&mut changes, *cluster, *old, *new)
+                }
                 Command::Resume { cluster } => self.resume(&mut changes, *cluster),
                 Command::StopLink { cluster, why } => self.stop_link(&mut changes, *cluster, *why),
                 Command::Rewind { cluster, generation } => {

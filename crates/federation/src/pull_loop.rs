@@ -47,7 +47,7 @@ fn trusted(local: &dyn LocalCluster, cluster: ClusterId) -> Option<Link> {
 }
 
 /// Runs one connection until it ends. `Ok` if the other cluster is no longer trusted, or if its
-/// IDs or this cluster's features have changed and need a new hello.
+/// IDs, its key or this cluster's features have changed and need a new hello.
 async fn session(
     local: &dyn LocalCluster,
     statuses: &LinkStatuses,
@@ -75,6 +75,9 @@ async fn session(
         }
         serve::record_features(local, &link, connection.features);
         let answer = pull(&mut connection, &link).await?;
+        if local.link(link.cluster).is_none_or(|now| connection.key() != Some(now.key.into())) {
+            break;
+        }
         if let LinkAnswer::Exports(exports) = &answer {
             if exports.items.iter().any(|item| !announced.contains(item.needs())) {
                 // Servers that are not upgraded yet would stop at such an import.

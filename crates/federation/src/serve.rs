@@ -125,8 +125,9 @@ pub async fn run(
         let Some(payload) = next.map_err(io::Error::from)?? else {
             return Ok(SessionEnd::Over);
         };
-        // Trust may have been withdrawn meanwhile.
-        let Some(link) = local.link(link.cluster).filter(Link::is_trusted) else {
+        // Trust may have been withdrawn meanwhile, from the cluster or from its key.
+        let is_trusted = |now: &Link| now.is_trusted() && now.key == link.key;
+        let Some(link) = local.link(link.cluster).filter(is_trusted) else {
             let text = "this cluster no longer trusts yours";
             send(writer, &refused(LinkReason::NotTrusted, text)).await?;
             return Ok(SessionEnd::Over);
@@ -232,6 +233,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
             generation,
         });
     }
+    let key = link.key;
     let mut changed = local.changed();
     if pull.position > link.exported.position {
         // This replica may be behind.
@@ -254,6 +256,9 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
         }
     };
     drop(timeout(wait, exported).await);
+    if link.key != key {
+        return refused(LinkReason::NotTrusted, "this cluster no longer trusts your key");
+    }
     let head = Exports {
         generation,
         first: pull.position + 1,

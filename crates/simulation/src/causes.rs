@@ -55,7 +55,9 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::Invite(_) => Cause::Admin(AdminOp::Invite),
         Command::Send(_) => Cause::User(UserOp::Write),
         Command::Marks(_) => Cause::User(UserOp::Mark),
-        Command::Trust(_) | Command::ObserveCluster(_) => Cause::Admin(AdminOp::Trust),
+        Command::Trust(_) | Command::Rekey { .. } | Command::ObserveCluster(_) => {
+            Cause::Admin(AdminOp::Trust)
+        }
         Command::Forget { .. } => Cause::Routine("Forget"),
         Command::Distrust { .. } => Cause::Admin(AdminOp::Distrust),
         Command::Resume { .. } => Cause::Admin(AdminOp::Resume),

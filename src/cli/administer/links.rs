@@ -37,6 +37,16 @@ pub enum LinkCommand {
         #[command(flatten)]
         call: CallArgs,
     },
+    /// Pin the new key of a cluster that has replaced its certificate authority (CA). Conversations
+    /// and queued messages are kept
+    #[command(mut_arg("fingerprint", |arg| key_of_the_other(arg).required(true)))]
+    #[command(mut_arg("server_fingerprint", |arg| arg.hide(false).help_heading(CONNECTION)))]
+    Rekey {
+        /// Name, ID, key fingerprint or address of the cluster, as shown by `link list`
+        who: String,
+        #[command(flatten)]
+        call: CallArgs,
+    },
     /// Stop trusting a cluster. This stops messages in both directions
     Distrust {
         /// Name, ID, key fingerprint or address of the cluster, as shown by `link list`
@@ -54,7 +64,7 @@ pub enum LinkCommand {
     },
 }
 
-/// `link trust` involves two keys, and `--fingerprint` is the one that people compare.
+/// `link trust` and `link rekey` involve two keys, and `--fingerprint` is the one that people compare.
 fn key_of_the_other(fingerprint: Arg) -> Arg {
     let help = "Expected key fingerprint of the other cluster, from its `rustchat keys show`";
     fingerprint.help(help).help_heading(None::<&str>)
@@ -66,12 +76,13 @@ pub(crate) async fn link(command: &LinkCommand) -> Outcome {
     let (order, who, name, call) = match command {
         LinkCommand::List(args) => return list(&args.target, args.json).await,
         LinkCommand::Trust { who, name, call } => (LinkAction::Trust, who, name.clone(), call),
+        LinkCommand::Rekey { who, call } => (LinkAction::Rekey, who, None, call),
         LinkCommand::Distrust { who, call } => (LinkAction::Distrust, who, None, call),
         LinkCommand::Resume { who, call } => (LinkAction::Resume, who, None, call),
     };
     let mut call = call.clone();
     let key = match order {
-        LinkAction::Trust => call.admin.trust.fingerprint.take(),
+        LinkAction::Trust | LinkAction::Rekey => call.admin.trust.fingerprint.take(),
         LinkAction::Distrust | LinkAction::Resume => None,
     };
     let fingerprint = key.map(|key| key.to_string());

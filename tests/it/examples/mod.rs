@@ -143,7 +143,7 @@ fn links(shell: &mut Shell, west: &Cluster) {
     east.trusts(west.address(1), &west.fingerprint());
     shell.set("10.0.1.1", east.host(1));
     shell.set("SHA256:…", east.fingerprint());
-    shell.run("link trust, link list");
+    shell.run("link trust, link list, link rekey");
     // The server finds the link, and refuses because it has not stopped.
     shell.run_allowing("link resume", &[5]);
     shell.run("link distrust");

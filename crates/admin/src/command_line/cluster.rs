@@ -29,6 +29,7 @@ pub(crate) fn link(LinkRequest { order, who, name, fingerprint }: LinkRequest) -
         LinkAction::Trust => "link trust",
         LinkAction::Distrust => "link distrust",
         LinkAction::Resume => "link resume",
+        LinkAction::Rekey => "link rekey",
     };
     Line::new(command).word(who).option("--as", name).option("--fingerprint", fingerprint)
 }

@@ -250,6 +250,8 @@ pub(crate) async fn erase(
     while let Some((conversation, runs)) = scan.read().await? {
         caller.report(scan.progress("deleting messages"));
         let messages = server.state.read(|r| erasable(&r.state, &runs, user, &mut erased));
+        let keepers = admin.history.clusters_that_keep(conversation, &messages).await;
+        erased.kept_by.extend(keepers.map_err(|why| unreadable(&why))?);
         erase_batch(server, user, conversation, messages, &mut erased).await?;
     }
     erased.incomplete = scan.is_incomplete;

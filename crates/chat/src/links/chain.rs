@@ -1,7 +1,7 @@
 //! The hash chain over the exports, by which a cluster notices that another one's history changed.
 
 use super::{ChainHash, Export, MarkedMessage, RoomUpdate};
-use crate::ids::UserId;
+use crate::ids::{MessageId, UserId};
 use crate::messages::{Body, Run};
 use crate::rooms::note::role_word;
 
@@ -132,6 +132,16 @@ impl Hasher {
                 self.bytes(&[u8::from(*joins)]);
                 self.bytes(&change.0);
             }
+            RoomUpdate::Erased { messages } => {
+                self.bytes(&[9]);
+                self.number(messages.len() as u64);
+                messages.iter().for_each(|id| self.message_id(id));
+            }
+            RoomUpdate::Absent { users } => {
+                self.bytes(&[10]);
+                self.number(users.len() as u64);
+                users.iter().for_each(|user| self.user(*user));
+            }
         }
     }
 
@@ -154,10 +164,14 @@ impl Hasher {
         self.text(body.data());
         self.bytes(&[u8::from(body.refers_to.is_some())]);
         if let Some(id) = &body.refers_to {
-            self.bytes(&id.origin.0);
-            self.bytes(&id.device.0);
-            self.number(u64::from(id.group));
-            self.number(id.number);
+            self.message_id(id);
         }
+    }
+
+    fn message_id(&mut self, id: &MessageId) {
+        self.bytes(&id.origin.0);
+        self.bytes(&id.device.0);
+        self.number(u64::from(id.group));
+        self.number(id.number);
     }
 }

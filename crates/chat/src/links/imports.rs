@@ -262,6 +262,8 @@ impl State {
             }
             RoomUpdate::Renamed { user, name } => self.import_user(changes, number, *user, name),
             RoomUpdate::TurnedDown(messages) => self.notify_sender(changes, number, messages),
+            RoomUpdate::Erased { messages } => self.erase_in_copy(changes, number, room, messages),
+            RoomUpdate::Absent { users } => self.remove_absent(changes, number, room, users),
             RoomUpdate::Moved { user, name, joins, change } => {
                 if !self.link_owns_user(number, *user) {
                     return Err(Rejected);

@@ -2,7 +2,7 @@
 
 use super::{ChainHash, LinkFeatures};
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, Seq, UserId};
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, Metadata, Run};
 use crate::refusal::Refusal;
@@ -84,6 +84,12 @@ impl Export {
             Self::Room(RoomExport { update: RoomUpdate::TurnedDown(_), .. }) => {
                 LinkFeatures::TURNED_DOWN
             }
+            Self::Room(RoomExport { update: RoomUpdate::Erased { .. }, .. }) => {
+                LinkFeatures::ERASED
+            }
+            Self::Room(RoomExport { update: RoomUpdate::Absent { .. }, .. }) => {
+                LinkFeatures::ABSENT
+            }
             Self::Room(RoomExport {
                 update: RoomUpdate::Posted { is_relayed: true, .. }, ..
             }) => LinkFeatures::ALL_DELETIONS,
@@ -92,6 +98,10 @@ impl Export {
                     | room.run().map(|run| for_changes(&run.bodies)).unwrap_or_default()
             }
             Self::Deleted { .. } => LinkFeatures::EDITS,
+            Self::DeletedInRoom {
+                room: RoomExport { update: RoomUpdate::Erased { .. }, .. },
+                ..
+            } => LinkFeatures::ERASED,
             Self::DeletedInRoom { .. } => LinkFeatures::ROOMS | LinkFeatures::EDITS,
         }
     }
@@ -181,6 +191,11 @@ pub enum RoomUpdate {
     },
     /// Direct messages were not imported. Concerns no room.
     TurnedDown(TurnedDown),
+    /// From the owner of a room that is no longer shared: messages that were deleted since.
+    Erased { messages: Vec<MessageId> },
+    /// To the owner: users who are not in the room, although a restore may have made them members
+    /// there.
+    Absent { users: Vec<UserId> },
 }
 
 /// Identifies [`Messages`] that their recipient's cluster has turned down.
@@ -199,6 +214,7 @@ pub struct TurnedDown {
 pub struct SharedSettings {
     /// Empty if the room is no longer shared.
     pub name: String,
+    /// Added when the export is sent, see [`crate::state::State::with_current_topic`].
     pub topic: String,
     pub moderated: bool,
     /// With an empty name: the room is deleted.

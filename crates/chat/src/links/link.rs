@@ -33,6 +33,10 @@ bitflags::bitflags! {
         const TURNED_DOWN = 32;
         /// See [`Feature::FullDeletions`].
         const ALL_DELETIONS = 64;
+        /// See [`Feature::EndedCopies`].
+        const ERASED = 128;
+        /// See [`Feature::RestoredMembers`].
+        const ABSENT = 256;
         // The bits of newer versions are kept.
         const _ = !0;
     }
@@ -47,6 +51,8 @@ impl LinkFeatures {
         features.set(Self::RENAMES, format.supports(Feature::Administration));
         features.set(Self::TURNED_DOWN, format.supports(Feature::Undelivered));
         features.set(Self::ALL_DELETIONS, format.supports(Feature::FullDeletions));
+        features.set(Self::ERASED, format.supports(Feature::EndedCopies));
+        features.set(Self::ABSENT, format.supports(Feature::RestoredMembers));
         features
     }
 }

@@ -1,12 +1,14 @@
 //! Linked clusters: trust, exports and imports, and the rooms that they share.
 
 mod chain;
+mod ended_copies;
 pub(crate) mod exports;
 pub(crate) mod imports;
 mod items;
 mod link;
 mod relayed;
 mod remote_names;
+mod restored_members;
 mod room_copies;
 mod shared_rooms;
 mod trust;

@@ -150,7 +150,7 @@ impl State {
     }
 
     /// The copies of a cluster's rooms.
-    fn copies_of(&self, number: LinkNumber) -> Vec<ConversationId> {
+    pub(crate) fn copies_of(&self, number: LinkNumber) -> Vec<ConversationId> {
         let all = (number, ConversationId(0))..=(number, ConversationId(u64::MAX));
         self.copies.range(all).map(|(_, id)| *id).collect()
     }
@@ -173,8 +173,13 @@ impl State {
     /// Ends a copy, because the room is no longer shared. If it is shared again, new members do not
     /// see the earlier history.
     fn end_copy(&mut self, changes: &mut Changes, id: ConversationId) {
+        let forgets_topic = self.supports(Feature::EndedCopies);
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.shared_from = None;
+        if forgets_topic {
+            // The owner no longer says when the topic is deleted.
+            room.row.topic.clear();
+        }
         let present = room.members().iter().filter(|member| member.role.is_present());
         for member in present.cloned().collect::<Vec<_>>() {
             self.put_member(changes, RoomMember { role: RoomRole::None, ..member });
@@ -381,7 +386,9 @@ impl State {
         let before = room.role(user);
         let is_late = is_answer && answers != last;
         let is_needless = !is_answer && role == RoomRole::Invited && before > role;
-        if is_answer && !is_late {
+        if is_late {
+            self.correct_lost_move(changes, id, user, role, answers);
+        } else if is_answer {
             self.set_unconfirmed(changes, id, user, false);
         }
         if is_late || is_needless || before == role {

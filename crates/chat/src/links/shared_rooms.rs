@@ -156,15 +156,23 @@ impl State {
         room: &'a RoomState,
         number: LinkNumber,
     ) -> impl Iterator<Item = &'a RoomMember> {
+        self.member_rows_of(room, number).filter(|member| member.role > RoomRole::None)
+    }
+
+    /// The rows of a cluster's users in a room, whatever their role.
+    pub(crate) fn member_rows_of<'a>(
+        &'a self,
+        room: &'a RoomState,
+        number: LinkNumber,
+    ) -> impl Iterator<Item = &'a RoomMember> {
         let ids = self.links.get(&number).into_iter().flat_map(Link::ids);
-        let members = ids.flat_map(move |cluster| {
+        ids.flat_map(move |cluster| {
             // The members are sorted by cluster.
             let first = UserId { cluster, number: 0 };
             let begin = room.members().partition_point(|member| member.user < first);
             let members = room.members().iter().skip(begin);
             members.take_while(move |member| member.user.cluster == cluster)
-        });
-        members.filter(|member| member.role > RoomRole::None)
+        })
     }
 
     /// Stops sharing a room with a cluster if none of its users is a member or invited.
@@ -179,6 +187,7 @@ impl State {
             return;
         }
         self.edit_room(changes, id, |row| row.shared.retain(|shared| *shared != number));
+        self.record_end_of_sharing(changes, id, number);
         self.export_end(changes, id, number);
     }
 
@@ -229,9 +238,10 @@ impl State {
             return;
         };
         let row = &room.row;
+        let stores_topic = !self.supports(Feature::UnstoredTopics);
         let settings = SharedSettings {
             name: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
-            topic: row.topic.clone(),
+            topic: if stores_topic { row.topic.clone() } else { String::new() },
             moderated: row.is(Switch::Moderated),
             archived: row.is(Switch::Archived),
             shared_history: row.shared_from.is_some(),
@@ -240,9 +250,26 @@ impl State {
         self.export_update(changes, number, id, RoomUpdate::Settings(settings));
     }
 
+    /// A stored export of settings as it is sent, if that differs: with the room's present topic, or
+    /// with none once the room is no longer shared. A deletion could not find a stored topic.
+    pub fn with_current_topic(&self, number: LinkNumber, export: &Export) -> Option<RoomExport> {
+        let (Export::Room(export) | Export::DeletedInRoom { room: export, .. }) = export else {
+            return None;
+        };
+        let RoomUpdate::Settings(stored) = &export.update else { return None };
+        let is_shared =
+            |room: &&RoomState| room.row.shared.contains(&number) && !stored.name.is_empty();
+        let topic = self.room(export.room).filter(is_shared).map_or("", |room| &room.row.topic);
+        (topic != stored.topic).then(|| {
+            let settings = SharedSettings { topic: topic.to_owned(), ..stored.clone() };
+            RoomExport { update: RoomUpdate::Settings(settings), ..*export }
+        })
+    }
+
     /// Exports new messages and notes to all clusters that have a copy of their room.
     /// `is_allowed` says whether their sender may mention everybody.
     pub(crate) fn export_posted(&mut self, changes: &mut Changes, run: &Run, is_allowed: bool) {
+        self.export_erased(changes, run);
         let id = run.conversation;
         let Some(room) = self.rooms.get(&id).filter(|room| !room.row.shared.is_empty()) else {
             return;

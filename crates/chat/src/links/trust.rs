@@ -178,7 +178,39 @@ impl State {
         let is_ready = self.supports(Feature::Rooms);
         let differs = |link: &&mut Link| is_ready && !link.knows(features);
         if let Some(link) = self.link_mut(cluster).filter(differs) {
+            let could_report = link.knows(LinkFeatures::ABSENT);
             link.features |= features;
+            let number = link.number;
+            changes.link(number);
+            if !could_report {
+                // After a restore, this command may come later than the rewind.
+                self.report_former_members(changes, number);
+            }
+        }
+    }
+
+    /// The cluster, other than `cluster`, for which an administrator has pinned this key. Two
+    /// clusters with one key would count as a cluster and its restored successor.
+    pub fn other_link_with_key(&self, cluster: ClusterId, key: [u8; 32]) -> Option<&Link> {
+        self.links()
+            .find(|link| link.key == key && link.cluster != cluster && link.trust != Trust::Seen)
+    }
+
+    /// Pins another key for a cluster. Everything else stays, including the trust and the exports.
+    pub(crate) fn rekey(
+        &mut self,
+        changes: &mut Changes,
+        cluster: ClusterId,
+        old: [u8; 32],
+        new: [u8; 32],
+    ) {
+        if !self.supports(Feature::LinkRekeying) || self.other_link_with_key(cluster, new).is_some()
+        {
+            return;
+        }
+        let is_meant = |link: &&mut Link| link.key == old && link.trust != Trust::Seen;
+        if let Some(link) = self.link_mut(cluster).filter(is_meant) {
+            link.key = new;
             let number = link.number;
             changes.link(number);
         }
@@ -223,6 +255,7 @@ impl State {
             link.imported = Imported { generation, ..Imported::default() };
             let number = link.number;
             changes.link(number);
+            self.report_former_members(changes, number);
         }
     }
 

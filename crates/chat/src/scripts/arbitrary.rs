@@ -90,7 +90,7 @@ pub fn role(rng: &mut StdRng) -> RoomRole {
 pub fn room_export(rng: &mut StdRng) -> RoomExport {
     let user = user(rng);
     let change = ChangeId(rng.random());
-    let update = match rng.random_range(0..7) {
+    let update = match rng.random_range(0..9) {
         0 => RoomUpdate::Settings(SharedSettings {
             name: text(rng),
             topic: text(rng),
@@ -121,6 +121,8 @@ pub fn room_export(rng: &mut StdRng) -> RoomExport {
             count: rng.random(),
             refusal: refusal(rng),
         }),
+        6 => RoomUpdate::Erased { messages: list(rng, 0, message_id) },
+        7 => RoomUpdate::Absent { users: list(rng, 0, self::user) },
         _ if rng.random() => RoomUpdate::Renamed { user, name: text(rng) },
         _ => RoomUpdate::Moved { user, name: text(rng), joins: rng.random(), change },
     };

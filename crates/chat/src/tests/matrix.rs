@@ -164,6 +164,7 @@ fn row(command: &Command) -> Row {
         | Command::Trust(_)
         | Command::Distrust { .. }
         | Command::Resume { .. }
+        | Command::Rekey { .. }
         | Command::StopLink { .. }
         | Command::Rewind { .. }
         | Command::AddRemoteUser(_)

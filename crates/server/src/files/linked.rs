@@ -57,6 +57,7 @@ async fn request(
 ) -> Result<FilePart, LinkConnectionError> {
     let connections = &federation.file_connections;
     let mut idle = connections.lock().get_mut(&link.number).and_then(Vec::pop);
+    idle.take_if(|connection| connection.key() != Some(link.key.into()));
     let (answer, connection) = loop {
         let is_new = idle.is_none();
         let mut connection = match idle.take() {

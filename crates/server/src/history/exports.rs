@@ -1,12 +1,13 @@
 //! Reads the exports as another cluster may see them. It gets a room's messages only while the room
 //! is shared with it, so it gets no edits of the others, nor reactions to them. A third
-//! cluster's message that it knows only by its seq is named by that.
+//! cluster's message that it knows only by its seq is named by that. Settings get the room's
+//! present topic.
 
 use super::values::first_run;
 use super::{History, HistoryError, Locator};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::links::{Export, LinkNumber, RoomUpdate, chain_hash};
+use rustchat_chat::links::{Export, LinkNumber, RoomExport, RoomUpdate, chain_hash};
 use rustchat_chat::messages::visibility::{Subject, Visibility};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_wire::stored;
@@ -28,25 +29,103 @@ impl History {
         let mut values = self.store.exports(link, from, max_bytes).await?;
         for (_, value) in &mut values {
             let (before, mut items) = stored::decode_exports(value.clone())?;
-            let mut bodies = items.iter().filter_map(posted).flat_map(|(run, _)| &run.bodies);
-            if !bodies.any(Body::is_change) {
+            if !items.iter().any(may_differ) {
                 continue;
             }
             let mut hash = before;
             for item in &mut items {
                 hash = chain_hash(&hash, item);
-                if let Export::Room(room) | Export::DeletedInRoom { room, .. } = item
-                    && let RoomUpdate::Posted { run, .. } = &mut room.update
+                if let Some(room) = self.state.read(|r| r.state.with_current_topic(link, item)) {
+                    *item = Export::DeletedInRoom { room, hash };
+                } else if let Export::Room(room) | Export::DeletedInRoom { room, .. } = item
+                    && self.redact_update(link, room).await?
                 {
-                    let is_redacted = self.redact_export(link, run).await?;
-                    if self.refer_by_seqs(link, run).await? || is_redacted {
-                        *item = Export::DeletedInRoom { room: room.clone(), hash };
-                    }
+                    *item = Export::DeletedInRoom { room: room.clone(), hash };
                 }
             }
             *value = stored::encode_exports(&before, &items);
         }
         Ok(values)
+    }
+
+    /// Returns whether the update has changed.
+    async fn redact_update(
+        &self,
+        link: LinkNumber,
+        export: &mut RoomExport,
+    ) -> Result<bool, HistoryError> {
+        match &mut export.update {
+            RoomUpdate::Posted { run, .. } => {
+                let is_redacted = self.redact_export(link, run).await?;
+                Ok(self.refer_by_seqs(link, run).await? || is_redacted)
+            }
+            RoomUpdate::Erased { messages } => {
+                let count = messages.len();
+                *messages = self.maybe_exported(link, export.room, messages).await?;
+                if messages.is_empty() {
+                    export.room = ConversationId::default();
+                }
+                Ok(messages.len() < count)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    /// Those of a room's messages that the cluster may have been sent.
+    async fn maybe_exported(
+        &self,
+        link: LinkNumber,
+        room: ConversationId,
+        messages: &[MessageId],
+    ) -> Result<Vec<MessageId>, HistoryError> {
+        let mut locator = Locator::default();
+        let mut exported = Vec::new();
+        for &message in messages {
+            let may_have = match locator.find_here(&*self.store, message).await? {
+                Some(found) => {
+                    found.conversation == room && self.was_exported(link, room, found.seq).await?
+                }
+                // Every server stores an exported message until retention removes it.
+                None => self.state.read(|r| r.state.removed_upto(room)) > Seq::ZERO,
+            };
+            exported.extend(may_have.then_some(message));
+        }
+        Ok(exported)
+    }
+
+    /// The aliases of the clusters that keep one of these messages of a room if it is deleted now,
+    /// because the room's sharing with them has ended or was interrupted.
+    ///
+    /// # Errors
+    /// The store cannot be read.
+    pub async fn clusters_that_keep(
+        &self,
+        room: ConversationId,
+        messages: &[MessageId],
+    ) -> Result<Vec<String>, HistoryError> {
+        let links: Vec<_> = self.state.read(|r| {
+            r.state.interrupted_copies(room).map(|link| (link.number, link.alias.clone())).collect()
+        });
+        let mut locator = Locator::default();
+        let mut aliases = Vec::new();
+        for (link, alias) in links {
+            for &message in messages {
+                let found = locator.find_here(&*self.store, message).await?;
+                let Some(seq) = found.filter(|it| it.conversation == room).map(|it| it.seq) else {
+                    continue;
+                };
+                let runs = self.exported_with(link, room, seq).await?;
+                let Some(run) = runs.iter().find(|run| run.seqs.contains(seq)) else { continue };
+                if self
+                    .state
+                    .read(|r| r.state.misses_deletion(link, room, (seq, message), run.is_relayed))
+                {
+                    aliases.push(alias);
+                    break;
+                }
+            }
+        }
+        Ok(aliases)
     }
 
     /// Returns whether anything was hidden.
@@ -129,6 +208,16 @@ impl History {
             }
         }
         Ok(seqs)
+    }
+}
+
+/// Whether an export may have to be sent in another form than it is stored in.
+fn may_differ(export: &Export) -> bool {
+    let (Export::Room(room) | Export::DeletedInRoom { room, .. }) = export else { return false };
+    match &room.update {
+        RoomUpdate::Posted { run, .. } => run.bodies.iter().any(Body::is_change),
+        RoomUpdate::Settings(_) | RoomUpdate::Erased { .. } => true,
+        _ => false,
     }
 }
 

@@ -7,6 +7,7 @@ use rustchat_chat::command::{Send, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::state::State;
+use std::collections::BTreeSet;
 
 /// An edit, a deletion or a reaction that a client has sent, or a reply that needs its thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +59,8 @@ pub(crate) struct Checked {
     pub edited: Vec<(u64, Option<Body>)>,
     /// The thread of a reply could not be read, so its followers may not be notified.
     pub has_unplaced_reply: bool,
+    /// The aliases of other clusters that keep a message although it is deleted.
+    pub kept_by: BTreeSet<String>,
 }
 
 /// The message that must be looked up before this body is submitted.
@@ -89,6 +92,31 @@ pub(crate) async fn futile(
         }
     }
     Ok(futile)
+}
+
+/// See [`Checked::kept_by`]. A copy that cannot be looked up counts as one that stays.
+pub(crate) async fn kept_by(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    changes: &[Change],
+) -> BTreeSet<String> {
+    let mut aliases = BTreeSet::new();
+    for change in changes.iter().filter(|change| change.kind == BodyKind::Deletion) {
+        if let Target::Conversation(id) = change.to
+            && state.read(|r| r.state.visibility(user, id).is_ok())
+        {
+            let all = |_| {
+                state.read(|r| {
+                    r.state.interrupted_copies(id).map(|link| link.alias.clone()).collect()
+                })
+            };
+            aliases.extend(
+                history.clusters_that_keep(id, &[change.message]).await.unwrap_or_else(all),
+            );
+        }
+    }
+    aliases
 }
 
 async fn has_effect(

@@ -468,6 +468,9 @@ impl Session {
                 if checked.has_unplaced_reply {
                     self.warn_of_unplaced_reply();
                 }
+                for cluster in &checked.kept_by {
+                    self.warn_of_kept_copy(cluster);
+                }
             }
             Err(Failure::NoQuorum) => {
                 live.sends.check_again();

@@ -217,7 +217,8 @@ async fn surely_futile(
         true => threads::place(history, state, user, changes).await,
         false => Checked::default(),
     };
-    Ok(Checked { futile, ..placed })
+    let kept_by = super::futile::kept_by(history, state, user, changes).await;
+    Ok(Checked { futile, kept_by, ..placed })
 }
 
 /// The result of a client's request for history.

@@ -50,6 +50,16 @@ impl Session {
         }
     }
 
+    pub(super) fn warn_of_kept_copy(&mut self, cluster: &str) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            let text = format!(
+                "your deletion does not reach {cluster}, which got the message while the room was \
+                 shared with it and still stores it: if it contains a secret, change that secret"
+            );
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
     /// Tells the sender which of the names in their messages have notified nobody.
     pub(super) fn warn_of_unnotified(
         &mut self,

@@ -76,6 +76,8 @@ conversion!(enum RoomUpdate = pb::exported_room::News {
     Written(run: _) = Written,
     Renamed { user: _, name } = Renamed(pb::RenamedUser),
     Moved { user: _, name, joins, change: _ } = Moved(pb::RoomMove),
+    Erased { messages: _ } = Erased(pb::RoomErased),
+    Absent { users: _ } = Absent(pb::RoomAbsent),
 });
 conversion!(struct SharedSettings = pb::RoomSettings {
     name,

@@ -53,6 +53,7 @@ conversion!(enum Command = Kind {
     Import(import: _) = Import,
     SetLinkFeatures { cluster: _, features: bits } = LinkFeatures(pb::LinkFeatures),
     AddFormerIds { cluster: _, former: former_clusters } = FormerIds(pb::FormerIds),
+    Rekey { cluster: _, old: fixed("key"), new: fixed("key") } = Rekey(pb::RekeyLink),
 } to_pb {
     Self::ChangeRoom(ChangeRoom {
         by,

@@ -238,7 +238,7 @@ fn user_action(rng: &mut StdRng) -> UserAction {
 
 fn link_command(rng: &mut StdRng) -> Command {
     let cluster = cluster(rng);
-    match rng.random_range(0..11) {
+    match rng.random_range(0..12) {
         0 => {
             let name = text(rng);
             let key = rng.random();
@@ -257,6 +257,7 @@ fn link_command(rng: &mut StdRng) -> Command {
             features: LinkFeatures::from_bits_retain(rng.random()),
         },
         9 => Command::AddFormerIds { cluster, former: list(rng, 0, self::cluster) },
+        10 => Command::Rekey { cluster, old: rng.random(), new: rng.random() },
         _ => Command::Import(Import {
             cluster,
             generation: rng.random(),

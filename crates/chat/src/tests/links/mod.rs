@@ -152,8 +152,18 @@ impl Cluster {
         let Imported { generation, position, .. } = link.imported;
         let exports = other.exports.get(usize::try_from(theirs.number.0).unwrap())?;
         let from = usize::try_from(position).unwrap();
-        let items: Vec<Export> = exports.iter().skip(from).take(count).cloned().collect();
         let before = hash_of(exports.get(..from)?);
+        let as_sent =
+            |hash: &mut [u8; 32], item: &Export| {
+                *hash = chain_hash(hash, item);
+                let room = other.state.with_current_topic(theirs.number, item);
+                Some(room.map_or_else(
+                    || item.clone(),
+                    |room| Export::DeletedInRoom { room, hash: *hash },
+                ))
+            };
+        let items: Vec<Export> =
+            exports.iter().skip(from).take(count).scan(before, as_sent).collect();
         let import = Import { cluster: other.id, generation, first: position + 1, before, items };
         (!import.items.is_empty()).then_some(Command::Import(import))
     }

@@ -259,3 +259,21 @@ fn of_many_with_one_key_at_most_one_is_trusted() {
     }
     assert_eq!(west.state.links().count(), 1);
 }
+
+#[test]
+fn a_new_key_replaces_only_the_key_that_the_administrator_saw() {
+    let (mut west, east) = pair();
+    let north = Cluster::founded(3, 1);
+    west.trust(&east);
+    west.trust(&north);
+    let rekey = |old, new| Command::Rekey { cluster: east.id, old, new };
+    nothing(&mut west, rekey(east.key, [8; 32]));
+    west.apply(vec![Command::SetFormat(crate::ids::Format::CURRENT)]);
+    nothing(&mut west, rekey(east.key, north.key));
+    let before = west.link(&east).clone();
+    west.apply(vec![rekey(east.key, [8; 32])]);
+    assert_eq!(*west.link(&east), crate::links::Link { key: [8; 32], ..before });
+    west.apply(vec![rekey([8; 32], [9; 32])]);
+    nothing(&mut west, rekey(east.key, [8; 32]));
+    west.agrees();
+}

@@ -2,6 +2,8 @@
 //! messages in the same order, and each message once.
 
 mod deletions;
+mod ended;
+mod members;
 mod private;
 mod restores;
 mod rules;

@@ -1,0 +1,130 @@
+//! Deletions in a room that is no longer shared. The other cluster keeps its copy, which none of
+//! its users can read. It gets the IDs of deleted messages, but neither who deleted them nor why.
+
+use crate::changes::Changes;
+use crate::feature::Feature;
+use crate::ids::{ConversationId, MessageId, SYSTEM_GROUP, Seq, UserId};
+use crate::limits;
+use crate::links::imports::Rejected;
+use crate::links::{Link, LinkFeatures, LinkNumber, RoomUpdate};
+use crate::messages::{Body, BodyKind, Run};
+use crate::rooms::RoomState;
+use crate::rows::RoomRole;
+use crate::state::State;
+
+impl State {
+    /// Records where the copy of a room stops, in the member row of `*@cluster`.
+    pub(crate) fn record_end_of_sharing(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        number: LinkNumber,
+    ) {
+        let link = self.links.get(&number).filter(|_| self.supports(Feature::EndedCopies));
+        let Some(everybody) = link.map(|link| UserId { cluster: link.cluster, number: 0 }) else {
+            return;
+        };
+        if self.change_member(changes, id, everybody, RoomRole::None).is_ok()
+            && let Some(room) = self.rooms.get_mut(&id)
+        {
+            let next = room.row.last_seq.next();
+            if let Some(row) = room.member_mut(everybody) {
+                row.since = next;
+            }
+        }
+    }
+
+    /// The clusters whose copy of a room of this cluster may have ended, now or earlier.
+    pub fn interrupted_copies(&self, id: ConversationId) -> impl Iterator<Item = &Link> {
+        let room = self.room(id).filter(|room| room.row.original.is_none());
+        room.into_iter().flat_map(move |room| {
+            self.links().filter(move |link| match room.row.shared.contains(&link.number) {
+                true => last_gap(room, link) > Seq::ZERO,
+                // Member rows are never removed.
+                false => self.member_rows_of(room, link.number).next().is_some(),
+            })
+        })
+    }
+
+    /// Whether a cluster that was sent this message of a room keeps it when it is deleted now.
+    /// `was_relayed` is the flag of that export.
+    pub fn misses_deletion(
+        &self,
+        number: LinkNumber,
+        id: ConversationId,
+        (seq, message): (Seq, MessageId),
+        was_relayed: bool,
+    ) -> bool {
+        let Some((room, link)) = self.room(id).zip(self.links.get(&number)) else { return false };
+        let home = self.owner(message.device).and_then(|author| self.link_of(author));
+        let is_of_third_cluster = home.is_some_and(|home| home.number != number);
+        // The copy finds any other message by its distance from the deletion, which a gap changes.
+        let has_same_id = message.is_from_device() && (was_relayed || !is_of_third_cluster);
+        if room.row.shared.contains(&number) {
+            return !has_same_id && seq < last_gap(room, link);
+        }
+        !(has_same_id && link.is_open() && self.erases_in(link))
+    }
+
+    const fn erases_in(&self, link: &Link) -> bool {
+        self.supports(Feature::EndedCopies) && link.knows(LinkFeatures::ERASED)
+    }
+
+    /// Exports the deletions in a run to the clusters whose copy has ended. Apply cannot tell which
+    /// of the messages a cluster has, so the server that sends the export leaves out the others.
+    pub(crate) fn export_erased(&mut self, changes: &mut Changes, run: &Run) {
+        let deletions = run.bodies.iter().filter(|body| body.kind == BodyKind::Deletion);
+        let deleted = deletions.filter_map(|body| body.refers_to);
+        let deleted: Vec<_> = deleted.filter(|message| message.is_from_device()).collect();
+        let id = run.conversation;
+        let Some(room) = self.room(id).filter(|_| !deleted.is_empty()) else { return };
+        let ended = self
+            .interrupted_copies(id)
+            .filter(|link| !room.row.shared.contains(&link.number) && self.erases_in(link));
+        for number in ended.map(|link| link.number).collect::<Vec<_>>() {
+            for messages in deleted.chunks(limits::EXPORT_MESSAGES).map(<[_]>::to_vec) {
+                self.export_update(changes, number, id, RoomUpdate::Erased { messages });
+            }
+        }
+    }
+
+    /// Appends deletions of these messages to a copy, so that the stores remove their content.
+    pub(crate) fn erase_in_copy(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        original: ConversationId,
+        messages: &[MessageId],
+    ) -> Result<(), Rejected> {
+        if !self.supports(Feature::EndedCopies) || messages.len() > limits::EXPORT_MESSAGES {
+            return Err(Rejected);
+        }
+        let copy = self.copy_of(number, original).ok().filter(|_| !messages.is_empty());
+        let Some(id) = copy else { return Ok(()) };
+        let first_seq = self.last_seq(id).ok_or(Rejected)?.next();
+        let sender =
+            UserId { cluster: self.links.get(&number).ok_or(Rejected)?.cluster, number: 0 };
+        let deletion = |message: &MessageId| Body::deletion(self.translated(number, *message));
+        let run = Run {
+            conversation: id,
+            first_seq,
+            at_ms: self.meta.last_at_ms,
+            sender,
+            // Without a name, the stores would not let the run delete other users' messages.
+            sender_name: self.name_of(sender),
+            origin: self.meta.cluster,
+            device: self.note_device(id),
+            group: SYSTEM_GROUP,
+            first_number: first_seq.0,
+            bodies: messages.iter().map(deletion).collect(),
+        };
+        self.append_to_room(changes, run);
+        Ok(())
+    }
+}
+
+/// The seq at which the room last stopped being shared with a cluster; 0 if it never did.
+fn last_gap(room: &RoomState, link: &Link) -> Seq {
+    let rows = link.ids().filter_map(|cluster| room.member(UserId { cluster, number: 0 }));
+    rows.map(|row| row.since).max().unwrap_or_default()
+}
