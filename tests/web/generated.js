@@ -70,7 +70,7 @@
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
 /** @typedef {{start: number, end: number, name: string, outcome: number}} MentionSpan */
 /** @typedef {{origin: Uint8Array<ArrayBuffer>, device: Uint8Array<ArrayBuffer>, group: number, number: bigint}} MessageId */
-/** @typedef {{urgency?: number, acknowledge?: string, acknowledgeAll?: string, take?: string, drillCode?: number, acknowledgements: Acknowledgement[], isUnanswered: boolean, alerts: AlertStatus[], labels: StateLabel[], thread?: MessageId, isUnquoted: boolean, threadWriters: UserId[], waitedMs?: bigint, writtenAtMs?: bigint, mentions: MentionSpan[], hasUnknownWriters: boolean}} Metadata */
+/** @typedef {{urgency?: number, acknowledge?: string, acknowledgeAll?: string, take?: string, drillCode?: number, acknowledgements: Acknowledgement[], isUnanswered: boolean, alerts: AlertStatus[], labels: StateLabel[], thread?: MessageId, isUnquoted: boolean, threadWriters: UserId[], waitedMs?: bigint, writtenAtMs?: bigint, mentions: MentionSpan[], hasUnknownWriters: boolean, isCancelled: boolean}} Metadata */
 /** @typedef {{conversation: bigint, untilMs: bigint}} Mute */
 /** @typedef {{request: number, url: string, code: string}} NewDeviceLink */
 /** @typedef {{request: number}} NewFactor */
@@ -223,7 +223,7 @@ export const MESSAGES = {
   Members: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["after","UserId","optional"]],
   MentionSpan: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["name","TYPE_STRING"],["outcome","TYPE_UINT32"]],
   MessageId: [undefined,["origin","TYPE_BYTES"],["device","TYPE_BYTES"],["group","TYPE_UINT32"],["number","TYPE_UINT64"]],
-  Metadata: [undefined,["urgency","TYPE_UINT32","optional"],["acknowledge","TYPE_STRING","optional"],["acknowledgeAll","TYPE_STRING","optional"],["take","TYPE_STRING","optional"],["drillCode","TYPE_UINT32","optional"],["acknowledgements","Acknowledgement","repeated"],["isUnanswered","TYPE_BOOL"],["alerts","AlertStatus","repeated"],["labels","StateLabel","repeated"],["thread","MessageId","optional"],["isUnquoted","TYPE_BOOL"],["threadWriters","UserId","repeated"],["waitedMs","TYPE_UINT64","optional"],["writtenAtMs","TYPE_UINT64","optional"],["mentions","MentionSpan","repeated"],["hasUnknownWriters","TYPE_BOOL"]],
+  Metadata: [undefined,["urgency","TYPE_UINT32","optional"],["acknowledge","TYPE_STRING","optional"],["acknowledgeAll","TYPE_STRING","optional"],["take","TYPE_STRING","optional"],["drillCode","TYPE_UINT32","optional"],["acknowledgements","Acknowledgement","repeated"],["isUnanswered","TYPE_BOOL"],["alerts","AlertStatus","repeated"],["labels","StateLabel","repeated"],["thread","MessageId","optional"],["isUnquoted","TYPE_BOOL"],["threadWriters","UserId","repeated"],["waitedMs","TYPE_UINT64","optional"],["writtenAtMs","TYPE_UINT64","optional"],["mentions","MentionSpan","repeated"],["hasUnknownWriters","TYPE_BOOL"],["isCancelled","TYPE_BOOL"]],
   Mute: [undefined,["conversation","TYPE_UINT64"],["untilMs","TYPE_UINT64"]],
   NewDeviceLink: [undefined,["request","TYPE_UINT32"],["url","TYPE_STRING"],["code","TYPE_STRING"]],
   NewFactor: [undefined,["request","TYPE_UINT32"]],

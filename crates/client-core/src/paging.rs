@@ -11,7 +11,9 @@ pub fn is_outcome(run: &Run, body: &Body) -> bool {
     let metadata = body.metadata();
     run.group == SYSTEM_GROUP
         && body.kind == BodyKind::Text
-        && (metadata.is_unanswered || !metadata.acknowledgements.is_empty())
+        && (metadata.is_unanswered
+            || metadata.is_cancelled
+            || !metadata.acknowledgements.is_empty())
 }
 
 /// The system message that a room would have in place of an [outcome](is_outcome). `other` is the
@@ -20,6 +22,7 @@ pub fn outcome_note(body: &Body, other: &str) -> Note {
     match body.metadata().acknowledgements.first() {
         Some(first) if first.is_taken => Note::Taken(first.name.clone()),
         Some(first) => Note::Acknowledged(first.name.clone()),
+        None if body.metadata().is_cancelled => Note::Cancelled,
         None => Note::Unanswered(other.to_owned()),
     }
 }

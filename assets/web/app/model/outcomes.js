@@ -17,6 +17,7 @@ export function noteOf({ kind, id, written, metadata }, other) {
   if (kind !== Kind.TEXT || id.group === ONLY_GROUP) return undefined;
   const first = metadata?.acknowledgements.at(0);
   if (first) return `${first.isTaken ? "taken" : "acknowledged"} ${first.name}`;
+  if (metadata?.isCancelled) return "cancelled";
   return metadata?.isUnanswered ? `unanswered ${other}` : undefined;
 }
 

@@ -7,7 +7,7 @@ import { SWITCHES } from "../generated.js";
  * Whether a note gives the outcome of an urgent message. It quotes that message, so it is not folded.
  * @param {string} note
  */
-export const isOutcome = (note) => /^(unanswered|acknowledged|taken) /.test(note);
+export const isOutcome = (note) => /^(unanswered|acknowledged|taken|cancelled)( |$)/.test(note);
 
 /** A line has at most this many sentences, the newest. */
 const MOST_SENTENCES = 6;
@@ -65,6 +65,8 @@ export function sentenceOf(by, text, message = "a message") {
       return { ...did(""), before: `${others.join(", ")} acknowledged ${message}` };
     case "taken":
       return { ...did(""), before: `${rest} took ${message}` };
+    case "cancelled":
+      return did(`cancelled paging for ${message}`);
     case "pinned":
     case "unpinned":
       return did(`${word} ${message}`);

@@ -650,7 +650,8 @@ fn note_from(alias: &str, body: &Body, format: Format) -> Body {
         | Note::Unpinned
         | Note::Unanswered(_)
         | Note::Acknowledged(_)
-        | Note::Taken(_) => return body.clone(),
+        | Note::Taken(_)
+        | Note::Cancelled => return body.clone(),
         note => note,
     };
     note.body_with(reason)

@@ -61,6 +61,7 @@ static NO_METADATA: Metadata = Metadata {
     response: None,
     acknowledgements: Vec::new(),
     is_unanswered: false,
+    is_cancelled: false,
     alerts: Vec::new(),
     labels: Vec::new(),
     thread: None,

@@ -21,6 +21,8 @@ pub struct Metadata {
     pub acknowledgements: Vec<Acknowledgement>,
     /// This system message says that nobody acknowledged the urgent message that it refers to.
     pub is_unanswered: bool,
+    /// This system message says that its sender cancelled the urgent message that it refers to.
+    pub is_cancelled: bool,
     /// The alerts of the webhook request. The list of a large group may be incomplete.
     pub alerts: Vec<Alert>,
     /// The parts of a bot's text that name the state of an alert, in order.

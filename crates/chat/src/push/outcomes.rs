@@ -16,6 +16,7 @@ use crate::state::State;
 // Apply writes these texts, so they can change only with the format of the state. Direct
 // conversations have no notes.
 const ACKNOWLEDGED: &str = "[rustchat] Acknowledged.";
+const CANCELLED: &str = "[rustchat] This urgent message was cancelled.";
 const UNANSWERED: &str = "[rustchat] This urgent message was not acknowledged.";
 /// Stands in for the names if a message has no recipients: "got no answer from anyone".
 const NOBODY: &str = "anyone";
@@ -150,6 +151,32 @@ impl State {
                 QueuedPush { kind: QueuedKind::Unanswered, conversation: id, seq },
                 |_| true,
             );
+        }
+    }
+
+    /// Records that `user` has cancelled a message, after the acknowledgements that came before.
+    pub(super) fn log_cancellation(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        id: ConversationId,
+        seq: Seq,
+    ) {
+        self.log_acknowledgements(changes, id, seq);
+        let Some(message) = self.urgent(id, seq).map(|urgent| urgent.message) else { return };
+        let metadata = Metadata { is_cancelled: true, ..Metadata::default() };
+        match self.room(id) {
+            None => {
+                let notice = Body::reply(CANCELLED, message).with_metadata(metadata);
+                self.add_notice(changes, id, user, notice);
+            }
+            // The room was deleted.
+            Some(room) if room.row.name.is_none() => {}
+            Some(_) => {
+                let author = Author { user: Some(user), change: ChangeId::default() };
+                let note = Note::Cancelled.body().referring_to(Some(message));
+                self.add_note_body(changes, author, id, note.with_metadata(metadata));
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, Seq, UserId};
+use crate::ids::{ConversationId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::name::UserName;
 use crate::push::unreached::{Cause, Unreached};
@@ -157,7 +157,18 @@ impl State {
         if !is_own && self.room(id).is_none_or(|room| room.role(user) < RoomRole::Moderator) {
             return Err(Refusal::NotAllowed);
         }
+        // A repeated or late request stops nothing, so it leaves no record.
+        if self.supports(Feature::Paging) && (urgent.is_open() || self.is_paged_by_later(urgent)) {
+            self.log_cancellation(changes, user, id, seq);
+        }
         self.stop_paging(changes, id, seq);
         Ok(())
+    }
+
+    /// Whether a webhook's message was merged into a later one that is still open.
+    fn is_paged_by_later(&self, urgent: &Urgent) -> bool {
+        let MessageId { device, number, .. } = urgent.message;
+        let own = self.firing(device).iter().filter(|alert| alert.number == number);
+        own.filter_map(|alert| self.urgent(urgent.conversation, alert.page?)).any(Urgent::is_open)
     }
 }

@@ -40,6 +40,8 @@ pub enum Note {
     Acknowledged(String),
     /// The user who has taken that message.
     Taken(String),
+    /// The sender has stopped that message from paging.
+    Cancelled,
 }
 
 /// The word for a role in notes, in the program's output and on the command line.
@@ -88,6 +90,7 @@ impl fmt::Display for Note {
             Self::Unanswered(users) => write!(f, "unanswered {users}"),
             Self::Acknowledged(users) => write!(f, "acknowledged {users}"),
             Self::Taken(user) => write!(f, "taken {user}"),
+            Self::Cancelled => f.write_str("cancelled"),
         }
     }
 }
@@ -165,6 +168,7 @@ impl Note {
             "unanswered" => Self::Unanswered(name),
             "acknowledged" => Self::Acknowledged(name),
             "taken" => Self::Taken(name),
+            "cancelled" => Self::Cancelled,
             _ => return None,
         })
     }

@@ -68,6 +68,7 @@ impl Sentence {
                 fact(format!("{} acknowledged {message}", names.replace(' ', ", ")))
             }
             Some(Note::Taken(name)) => fact(format!("{name} took {message}")),
+            Some(Note::Cancelled) => did(&format!("cancelled paging for {message}")),
             Some(Note::Role(..)) | None => did("changed the room"),
         };
         Self { reason: reason.map(|reason| format!(" ({reason})")).unwrap_or_default(), ..sentence }

@@ -670,6 +670,29 @@ mod tests {
     }
 
     #[test]
+    fn every_format_says_who_cancelled_which_urgent_message() {
+        let page = run(1, vec![Body::text("[!urgent] db1 is down")]);
+        let metadata = Metadata { is_cancelled: true, ..Metadata::default() };
+        for (title, body) in [("#ops", Note::Cancelled.body()), ("bob", Body::text("[rustchat] …"))]
+        {
+            let body = body.referring_to(Some(page.id(0))).with_metadata(metadata.clone());
+            let outcome = Run { group: SYSTEM_GROUP, ..run(2, vec![body]) };
+            let written = |format| {
+                let mut transcript = Transcript::new(format, title);
+                transcript.run(&page, "ann");
+                transcript.run(&outcome, "cho")
+            };
+            for line in [ExportFormat::Text, ExportFormat::Markdown].map(written) {
+                assert!(line.contains("cho cancelled paging for \""), "{line}");
+                assert!(line.contains("db1 is down"), "{line}");
+            }
+            let json: serde_json::Value =
+                serde_json::from_str(&written(ExportFormat::Json)).unwrap();
+            assert_eq!((&json["note"], &json["from"]), (&"cancelled".into(), &"cho".into()));
+        }
+    }
+
+    #[test]
     fn the_name_of_a_file_chooses_the_format() {
         let of = |name: &str| ExportFormat::of_file(Path::new(name));
         assert_eq!(of("outage.md"), ExportFormat::Markdown);

@@ -311,6 +311,7 @@ pub(super) fn metadata(rng: &mut StdRng) -> Metadata {
         response: some(rng, response),
         acknowledgements: list(rng, 0, acknowledgement),
         is_unanswered: rng.random(),
+        is_cancelled: rng.random(),
         alerts: alert_report(rng).alerts,
         labels: list(rng, 0, label),
         thread: some(rng, threads::root),

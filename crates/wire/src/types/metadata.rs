@@ -12,6 +12,7 @@ conversion!(struct Metadata = pb::Metadata {
     response: _,
     acknowledgements: _,
     is_unanswered,
+    is_cancelled,
     alerts: _,
     labels: _,
     thread: _,

@@ -5,14 +5,16 @@ use super::attention::large;
 use super::push::{subscribed, topic};
 use super::rules::{ALICE, BOB, CAROL, OPS};
 use super::urgent::{bodies, in_format_7, texts, warnings};
-use crate::command::{Attribute, RoomSetting, UserAction};
-use crate::ids::Seq;
+use crate::command::{Attribute, Command, RoomSetting, Send, Target, UserAction};
+use crate::event::Event;
+use crate::ids::{ConversationId, Seq};
 use crate::limits;
 use crate::messages::{Body, Metadata};
 use crate::push::Alert::{Firing, Resolved};
 use crate::push::{Drill, Occasion, PagingWarning, PushCommand, Status, Urgency};
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
+use crate::rooms::note::Note;
 use crate::scripts::{device, user};
 
 impl World {
@@ -190,6 +192,57 @@ fn only_a_recipient_can_take_a_message_which_stops_paging_the_others() {
         world.tell(CAROL, Body::text(text));
         assert_eq!(world.rings(2), rings, "{text}");
     }
+}
+
+impl World {
+    /// The system messages that a cancellation posts, each with its sender.
+    fn cancel(&mut self, by: u64, conversation: ConversationId, seq: Seq) -> Vec<(u64, Body)> {
+        let request = self.request(by, Attribute::EndUrgent { conversation, seq });
+        let runs = self.unchecked(request).into_iter().flat_map(|event| match event {
+            Event::Posted { runs, .. } => runs,
+            _ => Vec::new(),
+        });
+        runs.map(|run| (run.sender.number, run.bodies[0].clone())).collect()
+    }
+}
+
+#[test]
+fn the_history_records_once_who_cancelled_a_page() {
+    let mut world = subscribed();
+    for by in [CAROL, ALICE] {
+        let page = world.calls(CAROL, "@bob").unwrap();
+        let [(sender, note)] = &world.cancel(by, OPS, page.seq)[..] else { panic!("one note") };
+        let found = (*sender, Note::of(note), note.refers_to);
+        assert_eq!(found, (by, Some(Note::Cancelled), Some(page.message)));
+        assert_eq!(world.cancel(ALICE, OPS, page.seq), []);
+    }
+
+    let Command::Send(send) = super::send(&world.state, 1, OPS, vec![Body::text("[!urgent] help")])
+    else {
+        unreachable!()
+    };
+    world.unchecked(Command::Send(Send { to: Target::User(user(BOB)), ..send }));
+    let page = world.newest_open();
+    let [(ALICE, notice)] = &world.cancel(ALICE, page.conversation, page.seq)[..] else {
+        panic!("one notice")
+    };
+    assert_eq!((notice.metadata().is_cancelled, notice.refers_to), (true, Some(page.message)));
+
+    let mut world = in_format_7();
+    let seq = world.calls(CAROL, "@bob").unwrap().seq;
+    assert_eq!((world.cancel(ALICE, OPS, seq), world.rings(2)), (vec![], 0));
+}
+
+#[test]
+fn cancelling_an_alert_that_was_merged_into_a_later_one_is_recorded() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let seqs = Vec::from_iter((0..=limits::OPEN_ALERTS as u64).map(|id| {
+        world.single(Firing(id + 1));
+        world.last()
+    }));
+    let is_merged = |seq: &Seq| !world.state.urgent(OPS, *seq).unwrap().is_open();
+    let merged = seqs.into_iter().find(is_merged).unwrap();
+    assert_eq!([(); 2].map(|()| world.cancel(ALICE, OPS, merged).len()), [1, 0]);
 }
 
 #[test]

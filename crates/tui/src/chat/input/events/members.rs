@@ -103,6 +103,7 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Unanswered(_)
         | Note::Acknowledged(_)
         | Note::Taken(_)
+        | Note::Cancelled
         | Note::Switch(..)
         | Note::UnknownSwitch(..)
         | Note::Deleted => {}

@@ -157,9 +157,9 @@ impl Chat {
     pub(crate) fn note_of(&self, message: &Message, by: &str) -> Option<Sentence> {
         let Content::Note { note, reason } = &message.content else { return None };
         let about = match note {
-            Some(Note::Acknowledged(_) | Note::Taken(_) | Note::Unanswered(_)) => {
-                self.urgent_quote(message.about)
-            }
+            Some(
+                Note::Acknowledged(_) | Note::Taken(_) | Note::Unanswered(_) | Note::Cancelled,
+            ) => self.urgent_quote(message.about),
             _ => "a message".to_owned(),
         };
         let sentence = |note: Option<&Note>, reason| Sentence::new(by, note, reason, &about);
