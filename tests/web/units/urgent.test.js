@@ -4,8 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Conversation } from "../../../assets/web/app/model/conversation.js";
 import { Model } from "../../../assets/web/app/model/model.js";
+import { noteOf } from "../../../assets/web/app/model/outcomes.js";
 import { whomItRings } from "../../../assets/web/app/model/urgent-draft.js";
-import { Feature, Role } from "../../../assets/web/app/protocol/codes.js";
+import { isOutcome } from "../../../assets/web/app/text/notes.js";
+import { Feature, Kind, Role } from "../../../assets/web/app/protocol/codes.js";
 
 const PEOPLE = ["ann", "bob", "pager", "dan"].map((name, at) => ({
   user: { cluster: new Uint8Array(16), number: BigInt(at + 1) },
@@ -27,10 +29,18 @@ function advice(
   return whomItRings({ model, status }, here, text, answered);
 }
 
+const RESOLVING = Feature.PUSH | Feature.THREADS;
+
 test("a draft is held back only if it certainly rings nobody", () => {
   for (const [text, where, expected, isInVain] of [
     ["bob: up?", {}, /^Rings bob until they answer\.$/, false],
     ["@ann @bob @pager @dan @nemo", {}, /^Rings bob .* cannot ring pager, dan, nemo/, false],
+    ["bob, ann: up?", { features: RESOLVING }, /^Rings the people you name/, false],
+    ["@dan and bob: up?", { features: RESOLVING }, /^Rings the people you name/, false],
+    ["Bob Li: up?", { features: RESOLVING }, /^Rings the people you name/, false],
+    ["bob: up?", { features: RESOLVING }, /^Rings bob/, false],
+    ["@bob see this: up?", { features: RESOLVING }, /^Rings bob/, false],
+    ["is db1:5432 up?", { features: RESOLVING }, /^Name with @/, true],
     ["up?", { answered: "bob" }, /^Rings bob/, false],
     ["`@bob`", { answered: "ann" }, /^Name with @/, true],
     ["@dan", {}, /cannot ring dan/, true],
@@ -48,4 +58,10 @@ test("a draft is held back only if it certainly rings nobody", () => {
     assert.match(found.advice, expected);
     assert.equal(Boolean(found.isInVain), isInVain, found.advice);
   }
+});
+
+test("the cancellation of an urgent direct message is a system message with a quote", () => {
+  const metadata = { acknowledgements: [], isCancelled: true };
+  const note = noteOf({ kind: Kind.TEXT, id: { group: 0xffff }, metadata }, "bob");
+  assert.deepEqual([note, isOutcome(note)], ["cancelled", true]);
 });

@@ -10,6 +10,21 @@ import { mentioned } from "./untold.js";
 /** @import { Chat } from "./chat.js" */
 /** @import { Conversation } from "./conversation.js" */
 
+/** The text before a colon that ends a word, as in crates/chat/src/messages/address.rs. */
+const ADDRESS = /^([^\s:：][^\n:：]*)(?::(?!\S)|：)/;
+const SEPARATOR = /[,，、&]| and /;
+const LOGIN_OR_MENTION = /^(?:[a-z\d._-]+$|@)/;
+
+/**
+ * Only the servers know whom `@Jürgen`, `@Max Li`, `Max Li:` or `ben, cho:` means.
+ * @param {string} text
+ */
+function needsServers(text) {
+  const head = ADDRESS.exec(text)?.[1];
+  if (head && (SEPARATOR.test(head) || !LOGIN_OR_MENTION.test(head))) return true;
+  return nonAsciiMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);
+}
+
 /**
  * With `isInVain`, the servers would refuse it.
  * @param {Chat} chat
@@ -25,9 +40,7 @@ export function whomItRings(chat, conversation, text, answered) {
     return { advice: "Urgent messages need newer servers, so this one will not repeat." };
   if (conversation.name.includes("@"))
     return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
-  // Only the servers know whom `@Jürgen` or `@Max Li` means.
-  const mayBeFullName = nonAsciiMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);
-  if (isRoom && mayBeFullName && model?.supports(Feature.THREADS))
+  if (isRoom && needsServers(text) && model?.supports(Feature.THREADS))
     return { advice: "Rings the people you name until they answer." };
   const written = isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title];
   const named = new Set(written.flatMap((name) => teamNamed(chat, name)?.members ?? name));

@@ -81,15 +81,26 @@ impl State {
             if !is_edit && body.metadata().mentions.iter().any(is_for_all) {
                 unnotified.extend(self.old_invitees(post.conversation));
             }
-            let spans = body.metadata().mentions.iter();
-            let failures = spans.filter_map(|span| self.failure(post, text, span));
-            unnotified.extend(failures.filter(|failure| match (is_edit, is_urgent) {
-                // The offer to invite came with the original message, and applies only to that.
-                (true, _) if failure.outcome == MentionOutcome::Absent => false,
-                // An urgent message has its own warnings for the other failures.
-                (_, true) => failure.can_invite || failure.outcome == MentionOutcome::Shadowed,
-                _ => true,
-            }));
+            let found_by_paging = if is_urgent { mentions::find(text) } else { Vec::new() };
+            for span in &body.metadata().mentions {
+                let Some(failure) = self.failure(post, text, span) else { continue };
+                let is_reported = match failure.outcome {
+                    // The offer to invite came with the original message, and applies only to that.
+                    MentionOutcome::Absent if is_edit => false,
+                    _ if !is_urgent => true,
+                    MentionOutcome::Shadowed => true,
+                    // Paging warns of an unresolved name only if it has the form `@login`.
+                    MentionOutcome::Unknown
+                    | MentionOutcome::Ambiguous
+                    | MentionOutcome::Ignored => {
+                        let start = span.range.start;
+                        !found_by_paging.iter().any(|it| it.has_sign && it.range.start == start)
+                    }
+                    // An urgent message has its own warnings for the other failures.
+                    _ => failure.can_invite,
+                };
+                unnotified.extend(is_reported.then_some(failure));
+            }
         }
         post.report(changes, unnotified);
     }

@@ -1,12 +1,12 @@
-//! Finds the mentions in a text, including those by a displayed name (`@Jürgen`, `@Max Li`) and
-//! those with full-width characters (`＠jurgen`).
+//! Finds the mentions in a text, including those by a displayed name (`@Jürgen`, `@Max Li`), those
+//! with full-width characters (`＠jurgen`), and a list of names at its start (`ben, cho:`).
 //!
 //! This depends on Unicode's tables, which can differ between builds. So it runs once, on the server
 //! that receives the message, and never in apply.
 
 use crate::ids::{ConversationId, UserId};
 use crate::limits;
-use crate::messages::{MentionOutcome, MentionSpan};
+use crate::messages::{MentionOutcome, MentionSpan, address};
 use crate::name::{ALL, UserName};
 use crate::push::Urgency;
 use crate::search::fold::fold_char;
@@ -50,16 +50,26 @@ impl<'a> NameResolver<'a> {
         let offset = whole.len() - text.len();
         let mut logins_left = limits::METADATA_ITEMS + whole.len() / BYTES_PER_LOGIN;
         let mut spans: Vec<MentionSpan> = Vec::new();
-        for (start, is_released) in starts(text) {
+        let mut addressed = self.address_spans(conversation, text);
+        let mut starts = starts(text);
+        for start in addressed.keys() {
+            starts.entry(*start).or_insert(false);
+        }
+        for (start, is_released) in starts {
             if spans.len() >= limits::MENTION_SPANS {
                 break;
             }
             let Some(rest) = text.get(start..) else { continue };
+            let addressed = addressed.remove(&start);
             let start = offset + start;
             if spans.last().is_some_and(|last| last.range.end > start) {
                 continue;
             }
-            for mut span in self.spans_at(conversation, rest, is_released) {
+            let mut found = self.spans_at(conversation, rest, is_released);
+            if found.is_empty() {
+                found.extend(addressed);
+            }
+            for mut span in found {
                 span.range = start + span.range.start..start + span.range.end;
                 if span.name.is_some() && logins_left == 0 {
                     span = MentionSpan { name: None, outcome: MentionOutcome::Ignored, ..span };
@@ -82,7 +92,7 @@ impl<'a> NameResolver<'a> {
     ) -> Vec<MentionSpan> {
         let by_login = self.login_span(text, is_released);
         let Some(name) = text.strip_prefix(['@', WIDE_AT]) else {
-            return Vec::from_iter(by_login.or_else(|| self.address_span(conversation, text)));
+            return Vec::from_iter(by_login);
         };
         let sign_bytes = text.len() - name.len();
         // A login can lose only to a full name of several words.
@@ -113,9 +123,7 @@ impl<'a> NameResolver<'a> {
         let mention = mentions::find(&narrow).into_iter().find(|it| it.range.start == 0)?;
         let written = narrow.get(mention.range.clone())?.trim_start_matches('@');
         let is_known = |name: &UserName| {
-            self.state.user_named(name).is_some()
-                || self.state.team(name.as_str()).is_some()
-                || (mention.has_sign && ALL.contains(&name.as_str()))
+            self.is_known(name) || (mention.has_sign && ALL.contains(&name.as_str()))
         };
         // A `.`, `-` or `_` at the end may belong to the name or to the sentence.
         let mut logins =
@@ -139,23 +147,65 @@ impl<'a> NameResolver<'a> {
         Some(MentionSpan { range: 0..bytes, name, outcome })
     }
 
-    /// Resolves a displayed name and a colon at the start of a message, as in `Max Li: hello`.
-    fn address_span(
+    /// Resolves the names before a colon at the start of a message, as in `Max Li: hello` and
+    /// `ben, cho: hello`. Each span is relative to its key.
+    fn address_spans(
         &self,
         conversation: Option<ConversationId>,
         text: &str,
+    ) -> BTreeMap<usize, MentionSpan> {
+        let Some(head) = address::head(text) else { return BTreeMap::new() };
+        // A full name may contain a separator, as `Li, Max` does.
+        if let Some(span) = self.addressee_span(conversation, head) {
+            return BTreeMap::from([(0, span)]);
+        }
+        let mut spans = BTreeMap::new();
+        for (start, part) in address::parts(head).take(limits::MENTION_SPANS) {
+            // A name with an `@` is found wherever it is.
+            if part.strip_prefix(['@', WIDE_AT]).is_some_and(address::looks_like_name) {
+                continue;
+            }
+            let span = match self.addressee_span(conversation, part) {
+                Some(span) => span,
+                None if address::looks_like_name(part) => MentionSpan {
+                    range: 0..part.len(),
+                    name: None,
+                    outcome: MentionOutcome::Unknown,
+                },
+                // `ben, look at this: …` is a sentence.
+                None => return BTreeMap::new(),
+            };
+            spans.insert(start, span);
+        }
+        // `input, output: …` is a label. Next to a user's name, an unknown one is probably misspelt.
+        if spans.values().all(|span| span.outcome == MentionOutcome::Unknown) {
+            spans.clear();
+        }
+        spans
+    }
+
+    /// Resolves a text that is exactly one login, team or displayed name.
+    fn addressee_span(
+        &self,
+        conversation: Option<ConversationId>,
+        name: &str,
     ) -> Option<MentionSpan> {
-        let mut start = text.char_indices().take(LONGEST_NAME);
-        let (bytes, colon) = start.find(|(_, c)| narrowed(*c) == ':')?;
-        let after = &text[bytes + colon.len_utf8()..];
-        let is_spaced = colon != ':' || after.chars().next().is_none_or(char::is_whitespace);
+        let narrow: String = name.chars().take(LONGEST_NAME).map(narrowed).collect();
+        if let Some(login) = UserName::fold(&narrow).ok().filter(|login| self.is_known(login)) {
+            let outcome = MentionOutcome::Notified;
+            return Some(MentionSpan { range: 0..name.len(), name: Some(login), outcome });
+        }
         // `mark: done` is a label.
-        let is_label = text[..bytes].bytes().all(|byte| byte.is_ascii_lowercase());
-        if !is_spaced || is_label {
+        if name.bytes().all(|byte| byte.is_ascii_lowercase()) {
             return None;
         }
-        let found = self.displayed(&text[..bytes]).filter(|found| found.bytes == bytes)?;
-        Some(self.name_span(conversation, bytes, &found.users))
+        let found = self.displayed(name).filter(|found| found.bytes == name.len())?;
+        Some(self.name_span(conversation, name.len(), &found.users))
+    }
+
+    /// Whether a user or a team has this name.
+    fn is_known(&self, name: &UserName) -> bool {
+        self.state.user_named(name).is_some() || self.state.team(name.as_str()).is_some()
     }
 
     fn name_span(
@@ -227,6 +277,11 @@ impl<'a> NameResolver<'a> {
     }
 }
 
+/// Whether a server might find a mention in this text. Only the servers know all names.
+pub fn may_mention(text: &str) -> bool {
+    !starts(text).is_empty() || address::head(text).is_some()
+}
+
 /// The span for the words of a full name that follow a login, unless both name the same user.
 fn shadowed_span(text: &str, login: &MentionSpan, full_name: MentionSpan) -> Option<MentionSpan> {
     let is_same_user = full_name.login(text).eq_ignore_ascii_case(login.login(text));
@@ -259,10 +314,6 @@ fn starts(text: &str) -> BTreeMap<usize, bool> {
         is_in_word = is_part && !is_emphasis;
     }
     let mut starts = BTreeMap::new();
-    // A message may begin with a name and a colon.
-    if text.starts_with(char::is_alphabetic) {
-        starts.insert(0, false);
-    }
     starts.extend(mentions::find(&masked).iter().map(|mention| (mention.range.start, false)));
     // Only the original separates mentions that follow each other in a script without spaces.
     starts.extend(mentions::find(text).iter().map(|mention| (mention.range.start, true)));

@@ -1,5 +1,6 @@
 //! Messages: their bodies, sending them exactly once, changing them, and who may see them.
 
+mod address;
 mod addressees;
 mod body;
 mod displayed_names;
@@ -15,7 +16,7 @@ pub(crate) mod sends;
 pub mod visibility;
 
 pub use body::{Body, BodyKind};
-pub use displayed_names::NameResolver;
+pub use displayed_names::{NameResolver, may_mention};
 pub use marks::Markers;
 pub use mention_spans::{MentionOutcome, MentionSpan, Unnotified};
 pub use metadata::{Acknowledgement, Metadata, Response};

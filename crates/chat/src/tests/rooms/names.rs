@@ -4,12 +4,12 @@ use super::World;
 use super::rules::{BOB, CAROL, DAVE, OPS, three};
 use crate::command::{Attribute, Command, UserAction};
 use crate::event::Event;
-use crate::ids::MessageId;
+use crate::ids::{Format, MessageId};
 use crate::limits;
 use crate::messages::MentionOutcome::{
     self, Absent, AddedInEdit, Ambiguous, Disabled, Ignored, Notified, Shadowed, Unknown,
 };
-use crate::messages::{Body, NameResolver};
+use crate::messages::{Body, NameResolver, may_mention};
 use crate::rows::RoomRole::Member;
 use crate::scripts::{seeds, user};
 use crate::text::mentions::Mentions;
@@ -96,6 +96,52 @@ fn displayed_and_full_width_names_reach_their_people() {
 }
 
 #[test]
+fn a_list_of_names_before_a_colon_reaches_all_of_them() {
+    let mut world = named(["Jürgen Weiß", "Li, Max", "田中 太郎", ""]);
+    for (text, notified) in [
+        ("bob, carol: hi", &[BOB, CAROL][..]),
+        ("bob,Carol,dave:", &[BOB, CAROL, DAVE]),
+        ("bob, carol, and dave: hi", &[BOB, CAROL, DAVE]),
+        ("Jürgen Weiß & dave: hi", &[BOB, DAVE]),
+        ("@bob, carol: hi", &[BOB, CAROL]),
+        ("bob, @carol: hi", &[BOB, CAROL]),
+        ("田中、bob：確認", &[BOB, DAVE]),
+        ("Li, Max: hi", &[CAROL]),
+        ("[!urgent] bob, dave: help", &[BOB, DAVE]),
+        ("input, output: both fail", &[]),
+        ("bob, look at this: no", &[]),
+        ("@bob, look: no", &[BOB]),
+        ("bob, carol:8080", &[]),
+        ("bob,\ncarol: hi", &[]),
+        ("@dave `x, bob: y`", &[DAVE]),
+    ] {
+        assert_eq!(world.address(text), (notified.to_vec(), vec![]), "{text}");
+    }
+    assert_eq!(super::urgent::called(&world.newest_open()), [BOB, DAVE]);
+    // The log has the resolved names, so the entries of earlier releases mean what they did.
+    assert_eq!(
+        Mentions::in_body(&Body::text("bob, carol: hi"), Format::CURRENT),
+        Mentions::default()
+    );
+}
+
+#[test]
+fn the_writer_is_told_of_a_name_that_fails_beside_one_that_does_not() {
+    let mut world = named(["", "Max Li", "Max Brandt", ""]);
+    for (text, outcome, name) in [
+        ("bob, crol: hi", Unknown, "crol"),
+        ("Max Lee, bob: hi", Unknown, "Max Lee"),
+        ("bob, Max: hi", Ambiguous, "Max"),
+        ("bob, erin: hi", Absent, "erin"),
+        ("[!urgent] bob, crol: help", Unknown, "crol"),
+        ("[!urgent] Max: ask @bob", Ambiguous, "Max"),
+        ("[!urgent] @bob @Jörg", Unknown, "Jörg"),
+    ] {
+        assert_eq!(world.address(text), (vec![BOB], vec![(outcome, name.to_owned())]), "{text}");
+    }
+}
+
+#[test]
 fn the_writer_is_told_of_each_name_that_notifies_nobody() {
     let mut world = named(["Max Brandt", "Max Li", "Jean", "Érin Ng"]);
     world.administer(DAVE, UserAction::Disable);
@@ -179,7 +225,7 @@ fn the_writer_is_told_of_the_names_beyond_the_limit() {
 fn every_login_that_the_released_rule_finds_is_still_notified() {
     let parts = [
         "@", "＠", "bob", "carol", "Jürgen", "田中", " ", " ", ".", "-", "`", "/", "é", ":", "\n",
-        "_",
+        "_", ",", " and ", "：",
     ];
     let mut world = named(["Jürgen Weiß", "田中", "", ""]);
     seeds(500, |rng| {
@@ -187,6 +233,7 @@ fn every_login_that_the_released_rule_finds_is_still_notified() {
             (0..rng.random_range(1..12)).map(|_| *parts.choose(rng).unwrap()).collect();
         let released = Mentions::in_body(&Body::text(&text), world.state.meta().format);
         let (notified, _) = world.address(&text);
+        assert!(notified.is_empty() || may_mention(&text), "{text:?}");
         let names_bob = released.names.iter().any(|name| name.as_str() == "bob");
         assert!(!names_bob || notified.contains(&BOB), "{text:?}");
     });

@@ -7,9 +7,8 @@ use crate::chat::effects::requests::Push;
 use crate::chat::model::Model;
 use crate::chat::model::notices::answer_lines;
 use rustchat_chat::command::Attribute;
-use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run, may_mention};
 use rustchat_chat::push::Urgency;
-use rustchat_chat::text::mentions;
 
 /// Runs `/urgent TEXT`.
 pub(super) fn send(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Outcome {
@@ -23,7 +22,7 @@ pub(super) fn send(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> 
     }
     // The servers would refuse it, but during an outage only much later.
     let is_reply = chat.draft.intent.is_some() || chat.viewport.thread.is_some();
-    if chat.room.is_some() && !is_reply && mentions::find(text).is_empty() {
+    if chat.room.is_some() && !is_reply && !may_mention(text) {
         return Err("In a room, say whom it calls: add @NAME or @all".to_owned());
     }
     let text = Urgency::Urgent.mark(text);

@@ -201,6 +201,15 @@ fn only_a_moderator_calls_off_the_message_of_another_and_their_own_comes_first()
 }
 
 #[test]
+fn names_that_only_the_servers_resolve_are_left_to_them() {
+    for text in ["bob, carol: help", "Max Li: help", "@Jürgen help"] {
+        let mut b = bench(0);
+        b.keys(&format!("/switch_ops enter /urgent_{} enter", text.replace(' ', "_")));
+        assert_eq!(b.sent(), [format!("[!urgent] {text}")]);
+    }
+}
+
+#[test]
 fn a_text_that_cannot_be_sent_is_kept() {
     let mut b = bench(0);
     b.keys("/switch_ops enter /urgent_help enter");
