@@ -1,7 +1,7 @@
 //! Carries out deletions on copies of rows. Each row is read, decoded and encoded once, however
 //! many of its messages are deleted.
 
-use super::exports::clear_exported;
+use super::exports::{clear_exported, topic_note};
 use super::set::{DeletionSet, PORTION, change_positions, positions};
 use crate::changes::{Change, ChangeKind, of_kind};
 use crate::history_row::HistoryRow;
@@ -28,6 +28,9 @@ pub(super) struct DraftRows<'a> {
     /// Deleted messages that may have been written for rooms of other clusters. They were exported
     /// by an earlier entry than the one that added them to the room.
     written: BTreeSet<MessageId>,
+    /// Notes that retention has removed. Only those with a topic leave the exports: the other
+    /// cluster may still need to learn who has joined or left.
+    removed_notes: BTreeSet<MessageId>,
 }
 
 impl<'a> DraftRows<'a> {
@@ -42,6 +45,7 @@ impl<'a> DraftRows<'a> {
             deleted: BTreeSet::new(),
             entries: BTreeSet::new(),
             written: BTreeSet::new(),
+            removed_notes: BTreeSet::new(),
         }
     }
 
@@ -108,7 +112,7 @@ impl<'a> DraftRows<'a> {
     /// Removes the content of messages from the exports of their log entry.
     pub(super) fn clear_exports(&mut self, index: LogIndex, ids: &[MessageId]) {
         self.entries.insert(index);
-        // Notes stay: the other cluster may still need the room's topic.
+        self.removed_notes.extend(ids.iter().filter(|id| !id.is_from_device()));
         let sent = ids.iter().filter(|id| id.is_from_device());
         self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
     }
@@ -155,6 +159,9 @@ impl<'a> DraftRows<'a> {
         for (key, value) in self.exports {
             let (_, first) = stored::parse_exports_key(&key).map_err(unreadable)?;
             let (before, mut items) = stored::decode_exports(value).map_err(unreadable)?;
+            let topics = items.iter().filter_map(topic_note).map(|(_, id, _)| id);
+            let removed = topics.filter(|id| self.removed_notes.contains(id));
+            self.deleted.extend(removed.map(|id| (id.device, id.group, id.number)));
             let is_deleted =
                 |device, group, number| self.deleted.contains(&(device, group, number));
             let changed = clear_exported(before, &mut items, is_deleted);

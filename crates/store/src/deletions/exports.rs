@@ -1,6 +1,6 @@
 //! Removes deleted content from exports, and keeps their hash chain valid.
 
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, SYSTEM_GROUP};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId, SYSTEM_GROUP};
 use rustchat_chat::links::{ChainHash, Export, RoomExport, RoomUpdate, chain_hash};
 use rustchat_chat::rooms::note::Note;
 use std::collections::BTreeSet;
@@ -47,21 +47,25 @@ pub(crate) fn clear_exported(
     changed
 }
 
-/// The topics of the deleted notes in these exports, with their rooms. The settings that were
-/// exported with such a note have the topic, too.
+/// The topics of the deleted notes in these exports, with their rooms. Before format 8, the
+/// settings that were exported with such a note have the topic, too.
 fn deleted_topics(
     items: &[Export],
     is_deleted: &impl Fn(DeviceId, Group, u64) -> bool,
 ) -> BTreeSet<(ConversationId, String)> {
-    let topic = |item: &Export| {
-        let Export::Room(export) = item else { return None };
-        let run = export.run().filter(|run| is_deleted(run.device, run.group, run.first_number))?;
-        match Note::of(run.bodies.first()?)? {
-            Note::Topic(topic) if run.group == SYSTEM_GROUP => Some((export.room, topic)),
-            _ => None,
-        }
-    };
-    items.iter().filter_map(topic).collect()
+    let notes = items.iter().filter_map(topic_note);
+    let deleted = notes.filter(|(_, id, _)| is_deleted(id.device, id.group, id.number));
+    deleted.map(|(room, _, topic)| (room, topic)).collect()
+}
+
+/// The room, the ID and the topic of an exported note that sets a topic.
+pub(super) fn topic_note(item: &Export) -> Option<(ConversationId, MessageId, String)> {
+    let Export::Room(export) = item else { return None };
+    let run = export.run().filter(|run| run.group == SYSTEM_GROUP)?;
+    match Note::of(run.bodies.first()?)? {
+        Note::Topic(topic) => Some((export.room, run.id(0), topic)),
+        _ => None,
+    }
 }
 
 /// An export without the content of deleted messages, and the chain hash that it had.
@@ -80,13 +84,18 @@ fn with_hash(export: Export, hash: ChainHash) -> Export {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::memory::Memory;
+    use crate::samples::{Sample, take_all};
+    use crate::{HistoryStore, Removals, Sweeper};
     use rand::RngExt;
-    use rustchat_chat::ids::{ClusterId, Seq, SeqRange};
-    use rustchat_chat::links::SharedSettings;
+    use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
+    use rustchat_chat::ids::{ChangeId, ClusterId, Format, NodeId, Seq, SeqRange, UserId};
+    use rustchat_chat::links::{LinkFeatures, SharedSettings};
     use rustchat_chat::messages::Run;
+    use rustchat_chat::rows::RoomRole;
     use rustchat_chat::scripts::seeds;
     use rustchat_chat::space::placeholders;
-    use rustchat_wire::random;
+    use rustchat_wire::{random, stored};
 
     #[test]
     fn a_deleted_topic_also_leaves_the_settings_that_were_exported_with_it() {
@@ -112,6 +121,47 @@ mod tests {
         assert_eq!(clear_exported([7; 32], &mut items, |_, _, number| number == 1), [0, 1]);
         assert_eq!(hash(&items[..1]), before);
         assert!(!format!("{items:?}").contains("secret"), "{items:?}");
+    }
+
+    #[tokio::test]
+    async fn a_deleted_room_leaves_no_topic_in_the_exports() {
+        let store = Memory::new(NodeId(1));
+        let mut sample = Sample::new();
+        let mut steps = vec![sample.found(), sample.link(), sample.room()];
+        let room = sample.room_id().unwrap();
+        let link = sample.state.links().next().unwrap().clone();
+        let change = |number, action| {
+            let change = ChangeId([number; 16]);
+            Command::ChangeRoom(ChangeRoom { by: Requester::Operator, change, room, action })
+        };
+        let user = UserId { cluster: link.cluster, number: 0 };
+        let invite = RoomAction::SetRole { user, role: RoomRole::Invited };
+        let setting = RoomSetting::Topic("a secret".to_owned());
+        let features = LinkFeatures::of(Format::CURRENT);
+        let created_by = sample.state.room(room).unwrap().row.created_by;
+        for command in [
+            Command::SetFormat(Format::CURRENT),
+            Command::SetLinkFeatures { cluster: link.cluster, features },
+            change(1, invite.clone()),
+            change(2, RoomAction::Set { setting, version: 1 }),
+            change(3, invite),
+            Command::DeleteRoom { room, created_by },
+        ] {
+            steps.push(sample.step(&[command]));
+        }
+        steps.push(sample.cut(|_, last| last));
+        take_all(&store, steps).await;
+        let exports = async || {
+            let values = store.exports(link.number, 1, 1 << 20).await.unwrap().into_iter();
+            format!(
+                "{:?}",
+                Vec::from_iter(values.map(|(_, it)| stored::decode_exports(it).unwrap()))
+            )
+        };
+        assert!(exports().await.contains("a secret"));
+        assert!(Sweeper::default().sweep(&store, &Removals::of(&sample.state)).await.unwrap());
+        let exports = exports().await;
+        assert!(exports.contains("invited") && !exports.contains("a secret"), "{exports}");
     }
 
     #[test]
