@@ -189,7 +189,9 @@ test("after a restore, messages that the cluster does not know wait for their us
       outbox: stored.outbox.map(({ number, failure }) => number ?? (failure && "held")),
     };
   };
-  assert.deepEqual(restore(5n), { isIntact: true, outbox: [5n, "held", "held"] });
+  assert.deepEqual(restore(6n), { isIntact: true, outbox: [5n, 6n, "held"] });
+  // A linked cluster may have number 6, and would drop another message with it as a repeat.
+  assert.deepEqual(restore(5n), { isIntact: false, outbox: ["held", "held", "held"] });
   assert.deepEqual(restore(3n), { isIntact: false, outbox: ["held", "held", "held"] });
 });
 

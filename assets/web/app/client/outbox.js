@@ -167,8 +167,8 @@ export function keepUnplaced(stored, unplaced) {
 
 /**
  * Compares the outbox with the cluster's record of the device, at the start of a session. Returns
- * false if the cluster has lost acknowledged messages. Linked clusters may still have them, so
- * their numbers must not be used again, and the device is of no further use.
+ * false if the cluster may have lost sent messages, acknowledged or not. Linked clusters may still
+ * have them, so their numbers must not be used again, and the device is of no further use.
  * @param {Outbox} stored
  * @param {object} session
  * @param {bigint} session.lastNumber
@@ -178,9 +178,10 @@ export function keepUnplaced(stored, unplaced) {
 export function resume(stored, { lastNumber, unplaced, cluster }) {
   const before = stored.device.cluster ?? cluster;
   const isRestored = hex(before.id) !== hex(cluster.id) || before.generation !== cluster.generation;
-  const isIntact = lastNumber >= confirmed(stored);
-  const isKnown = (/** @type {Unsent} */ { number }) =>
-    number !== undefined && number <= lastNumber;
+  const isIntact = lastNumber >= (isRestored ? stored.device.nextNumber - 1n : confirmed(stored));
+  // A new device would never learn the outcome of a message that is still in flight.
+  const isKnown = (/** @type {Unsent} */ { number, isAccepted }) =>
+    number !== undefined && number <= lastNumber && (isIntact || isAccepted);
   let { nextNumber } = stored.device;
   if (isRestored || !isIntact) {
     // The ID of a conversation that was lost may now be that of another one.
