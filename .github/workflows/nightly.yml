@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [advisories, builds, macos, semver, long, firefox, webkit, fuzz, seeds, planted, install, packages]
+        part: [advisories, builds, macos, semver, long, firefox, webkit, fuzz, seeds, soak, planted, install, packages]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -21,5 +21,5 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           targets: x86_64-unknown-linux-musl,aarch64-unknown-linux-musl,aarch64-apple-darwin
-      # The packages and two scenarios need root.
+      # The packages, the soak test and two scenarios need root.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/nightly ${{ matrix.part }}

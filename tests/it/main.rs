@@ -103,6 +103,7 @@ mod settings;
 mod shards;
 mod single;
 mod slow_disk;
+mod soak;
 mod startup;
 mod threads;
 mod trust;

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, ChildStdin, Command, Output, Stdio};
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -242,6 +242,11 @@ impl Person {
         let words = [&["--send", to, "--json"], options].concat();
         ChatProcess::start(self, "send", self.chat(&words), text.into_bytes())
     }
+
+    /// Starts `--send --json`, and returns its standard input too.
+    pub fn start_sending_interactively(&self, to: &str) -> (ChatProcess, ChildStdin) {
+        ChatProcess::spawn(self, "send", self.chat(&["--send", to, "--json"]))
+    }
 }
 
 /// Checks the exit code, and returns both outputs.
@@ -288,14 +293,19 @@ pub struct ChatProcess {
 }
 
 impl ChatProcess {
-    fn start(person: &Person, kind: &str, mut command: Command, input: Vec<u8>) -> Self {
+    fn start(person: &Person, kind: &str, command: Command, input: Vec<u8>) -> Self {
+        let (process, mut stdin) = Self::spawn(person, kind, command);
+        // The program may end before it has read everything. Its exit code then says why.
+        std::thread::spawn(move || drop(stdin.write_all(&input)));
+        process
+    }
+
+    fn spawn(person: &Person, kind: &str, mut command: Command) -> (Self, ChildStdin) {
         let log = person.home.join(format!("{kind}.log"));
         let log = std::fs::OpenOptions::new().create(true).append(true).open(log).unwrap();
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
         let mut child = command.spawn().unwrap();
-        let mut stdin = child.stdin.take().unwrap();
-        // The program may end before it has read everything. Its exit code then says why.
-        std::thread::spawn(move || drop(stdin.write_all(&input)));
+        let stdin = child.stdin.take().unwrap();
         let stdout = child.stdout.take().unwrap();
         let lines = Arc::new(Mutex::new(Vec::new()));
         let sink = Arc::clone(&lines);
@@ -307,7 +317,7 @@ impl ChatProcess {
             }
         });
         let what = format!("{}'s {kind}", person.name);
-        Self { what, child: Guard(child), lines, reader: Some(reader) }
+        (Self { what, child: Guard(child), lines, reader: Some(reader) }, stdin)
     }
 
     /// Sends a signal: `STOP`, `CONT`.

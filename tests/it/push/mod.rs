@@ -17,6 +17,7 @@ mod terminal;
 
 use crate::harness::{Cluster, Setup, watch};
 pub use device::Device;
+pub use ntfy_server::Ntfy;
 pub use service::{Answer, Phone, PushService};
 use std::time::Duration;
 

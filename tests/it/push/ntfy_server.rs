@@ -57,8 +57,13 @@ impl Ntfy {
     }
 
     pub fn messages(&self, topic: &str) -> Vec<Value> {
-        let poll =
-            Request::get(format!("{}/json?poll=1", self.url(topic))).body(Bytes::new()).unwrap();
+        self.messages_since(topic, "all")
+    }
+
+    /// `since` is an age, such as `10m`.
+    pub fn messages_since(&self, topic: &str, since: &str) -> Vec<Value> {
+        let url = format!("{}/json?poll=1&since={since}", self.url(topic));
+        let poll = Request::get(url).body(Bytes::new()).unwrap();
         let limits = RequestLimits { time: SOON, answer_bytes: 1 << 20 };
         let lines = block_on(self.client.send(poll, limits)).unwrap().into_body();
         serde_json::Deserializer::from_slice(&lines).into_iter().map(Result::unwrap).collect()

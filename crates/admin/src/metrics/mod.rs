@@ -62,6 +62,10 @@ pub(crate) async fn run_upkeep() {
 /// All metrics as text; `None` if this process records none.
 pub(crate) fn text(state: &AdminState) -> Option<String> {
     let handle = HANDLE.get()?;
+    if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        let tasks = runtime.metrics().num_alive_tasks();
+        gauge!("rustchat_tasks", "runtime" => "main").set(float(tasks as u64));
+    }
     if let Some(status) = state.current_status(None) {
         record_status(&status);
     }
@@ -426,6 +430,7 @@ fn describe_gauges() {
         ("rustchat_quota_bytes", "The default quota of a user; 0: none"),
         ("rustchat_quota_users_near_limit", "Users who have nearly used up their quota"),
         ("rustchat_sessions", "Clients that are logged in here"),
+        ("rustchat_tasks", "Asynchronous tasks that have not ended; steady growth is a leak"),
         ("rustchat_clock_seconds", "This server's clock, in UNIX time"),
         ("process_resident_memory_bytes", "Resident memory"),
         ("process_start_time_seconds", "When the process started, in UNIX time"),
