@@ -46,6 +46,22 @@ fn all_keys_are_made_even_if_the_output_is_closed() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_rotation_warns_against_the_new_cluster_id() {
+    let home = TempDir::with_prefix("rustchat-it-").unwrap();
+    let home = home.path();
+    let conf = include_str!("../../nodes.conf");
+    let warns = |words: &[&str]| texts(&keys(home, words)).1.contains("do not change cluster_id");
+    fs::write(home.join("nodes.conf"), conf).unwrap();
+    assert!(!warns(&["init"]));
+    assert!(warns(&["init", "--keys", "new-keys"]));
+    let id = "ab".repeat(16);
+    fs::write(home.join("nodes.conf"), format!("cluster_id = \"{id}\"\n{conf}")).unwrap();
+    fs::remove_dir_all(home.join("keys")).unwrap();
+    assert!(warns(&["init"]));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn missing_keys_are_added_without_a_second_authority() {
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let home = home.path();

@@ -10,7 +10,7 @@ use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use rustchat_cli_core::config;
 use rustchat_cli_core::console::json::print;
-use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::console::output::{output, warn};
 use rustchat_cli_core::machine::installed::{Machine, named_file};
 use rustchat_cli_core::outcome::{End, Failure, Kind, Outcome};
 use rustchat_cli_core::shared_args::node_id_parser;
@@ -135,13 +135,25 @@ fn init(key_dir: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
          anybody who has it can add servers to this cluster."
             .to_owned(),
     );
-    if let Some(origin) = tls::origin_of(&dir) {
-        let id = ClusterId(origin.cluster);
+    let origin = tls::origin_of(&dir).map(|origin| origin.cluster);
+    if let Some(id) = origin.map(ClusterId) {
         text.push(format!(
             "The cluster's ID is in every key. For nodes.conf: cluster_id = \"{id}\""
         ));
     }
-    print_made(&text)
+    let printed = print_made(&text);
+    // A rotation puts the new keys into a directory of their own.
+    let may_be_rotation = nodes.is_some_and(|nodes| match nodes.cluster_id {
+        Some(id) => origin.is_some_and(|origin| origin != id),
+        None => new && key_dir.keys.is_some(),
+    });
+    if may_be_rotation {
+        warn(
+            "warning: this ID is only for a new cluster. If these keys replace those of an \
+             existing cluster, do not change cluster_id in nodes.conf",
+        );
+    }
+    printed
 }
 
 /// Creates the cluster's certificate authority or its missing parts. Returns whether anything was
