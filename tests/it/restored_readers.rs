@@ -5,6 +5,7 @@ use crate::harness::{
 };
 use crate::irc::{self, add_token, socket::Irc};
 use crate::links::{back_up, restore, trust};
+use crate::shards::{Sharded, backups};
 use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_secs(30);
@@ -62,6 +63,46 @@ fn a_logger_prints_what_another_device_has_read_since_a_restore(stores: Stores) 
     // The first run ends among the reused numbers.
     assert_eq!(log(&bot, 2), all[..2]);
     assert_eq!(log(&bot, all.len() - 2), all[2..]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_logger_waits_for_the_only_server_that_has_the_restored_history() {
+    let mut cluster = Sharded::start(&[1, 0, 0], 1);
+    let alice = cluster.person("alice");
+    let desk = cluster.person("bob");
+    let logger = cluster.person("bob").elsewhere("logger");
+    desk.register();
+    alice.send("bob", &["kept"]);
+    assert_eq!(log(&logger, 1), ["kept"]);
+    let file = backups::whole(&cluster, 1, "cluster.backup");
+    alice.send("bob", &["lost"]);
+    assert_eq!(log(&logger, 1), ["lost"]);
+    cluster.kill_all();
+    backups::restore(&mut cluster, &file, &[], 0);
+    cluster.up(1);
+    cluster.node(2).start(&["--rejoin"]);
+    cluster.node(3).start(&["--rejoin"]);
+    wait_until(SOON, "three voters", || {
+        let all = cluster.status();
+        let voters = all.iter().filter(|node| node.reachable && node.json["voter"] == true);
+        (voters.count() == 3).then_some(())
+    });
+    cluster.settled();
+    // This message has the number of the lost one.
+    alice.send("bob", &["new"]);
+    ends(&desk.run(&["--tail", "--count", "1"], &[]), 0);
+    // The logger learns of the restore, but does not look for its position yet.
+    ends(&logger.command("devices", &[]), 0);
+    cluster.kill(1);
+    cluster.leader();
+
+    let tail = logger.tail_with(&["--all", "--count", "1"]);
+    // It says nothing while it waits. This is enough time for a few attempts.
+    std::thread::sleep(Duration::from_secs(3));
+    assert_eq!(tail.messages().len(), 0);
+    cluster.up(1);
+    assert_eq!(Vec::from_iter(tail.ended(SOON).into_iter().map(|it| it.text)), ["new"]);
 }
 
 /// The other cluster delivers messages with times from before the restore: those that were lost,
