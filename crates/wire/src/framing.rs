@@ -81,6 +81,7 @@ pub fn put_frame(out: &mut BytesMut, payload: &[u8]) {
 }
 
 /// Returns the payload as a frame.
+#[cfg(any(test, feature = "testing"))]
 pub fn encode_frame(payload: &[u8]) -> Bytes {
     let mut out = BytesMut::new();
     put_frame(&mut out, payload);

@@ -297,12 +297,6 @@ pub fn edits_key(message: &MessageId, conversation: ConversationId, seq: Seq) ->
     key(&[&sent_index_key(message.device, message.group, message.number), &edit])
 }
 
-/// Conversation and seq of the edit in a key of [`Table::Edits`].
-pub fn parse_edits_key(mut key: &[u8]) -> Result<(ConversationId, Seq), WireError> {
-    take::<26>(&mut key)?;
-    parse_history_key(key)
-}
-
 fn sent_index_value(s: &SentIndex) -> Bytes {
     convert::write(&pb::SentIndexRow {
         conversation: s.conversation.0,
