@@ -374,3 +374,16 @@ impl Device {
 fn numbered(outgoing: &Outgoing) -> Option<(u64, Token)> {
     Some((outgoing.number, observer::token_of(&outgoing.body)?))
 }
+
+/// Waits until a new client has logged in, or has given up.
+pub(super) async fn login_result(
+    events: &mut mpsc::Receiver<ClientEvent>,
+) -> Result<(), ClientError> {
+    loop {
+        match events.recv().await.unwrap() {
+            ClientEvent::Connection(Connection::Ready { .. }) => return Ok(()),
+            ClientEvent::Connection(Connection::Failed(error)) => return Err(error),
+            _ => {}
+        }
+    }
+}

@@ -1,7 +1,7 @@
 //! An administrator issues password links. New devices use them: concurrently, too late and twice.
 
 use super::arguments::name_at;
-use super::device::client_config;
+use super::device::{client_config, login_result};
 use crate::audit::health::HEALING;
 use crate::chance::{one_in, pick, seconds};
 use crate::cluster::Cluster;
@@ -14,7 +14,7 @@ use crate::world::World;
 use futures::future::join_all;
 use rustchat_admin_api::{ADD_USERS, PASSWORD_LINKS};
 use rustchat_chat::refusal::Refusal;
-use rustchat_client_core::{Client, ClientError, ClientEvent, Connection};
+use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::invitation;
 use serde_json::json;
 use std::time::Duration;
@@ -103,16 +103,7 @@ impl Link {
         config.account.invite = Some(format!("{name}/{secret}"));
         let (client, mut events) = Client::start(config).unwrap();
         client.mark_by_hand();
-        let login = async {
-            loop {
-                match events.recv().await.unwrap() {
-                    ClientEvent::Connection(Connection::Ready { .. }) => return Ok(()),
-                    ClientEvent::Connection(Connection::Failed(error)) => return Err(error),
-                    _ => {}
-                }
-            }
-        };
-        let result = timeout(LOGIN_TIME, login).await;
+        let result = timeout(LOGIN_TIME, login_result(&mut events)).await;
         note!("{owner} opens password link {secret}: {result:?}");
         if let Ok(result) = result {
             self.check(result, client.device().0);

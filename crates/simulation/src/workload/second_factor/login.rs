@@ -6,11 +6,9 @@ use crate::model::second_factor::facts::Answer;
 use crate::model::{Person, Site};
 use crate::observer::second_factor::answer_of;
 use crate::trace;
-use crate::workload::client_config;
+use crate::workload::device::{client_config, login_result};
 use crate::world::World;
-use rustchat_client_core::{
-    Client, ClientError, ClientEvent, Connection, LoginFactor, StartOptions,
-};
+use rustchat_client_core::{Client, ClientError, ClientEvent, LoginFactor, StartOptions};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;
@@ -149,14 +147,5 @@ impl Login {
 }
 
 async fn outcome(events: &mut mpsc::Receiver<ClientEvent>) -> Result<(), ClientError> {
-    let login = async {
-        loop {
-            match events.recv().await.unwrap() {
-                ClientEvent::Connection(Connection::Ready { .. }) => return Ok(()),
-                ClientEvent::Connection(Connection::Failed(error)) => return Err(error),
-                _ => {}
-            }
-        }
-    };
-    timeout(LOGIN_TIME, login).await.unwrap_or(Err(ClientError::Timeout))
+    timeout(LOGIN_TIME, login_result(events)).await.unwrap_or(Err(ClientError::Timeout))
 }
