@@ -114,7 +114,7 @@ impl RoomState {
 
     /// Number of notes up to this seq. An overestimate if the row does not remember all later
     /// notes, which happens only if there are many later messages, too.
-    pub(crate) fn notes_upto(&self, seq: Seq) -> u64 {
+    pub fn notes_upto(&self, seq: Seq) -> u64 {
         let later = |notes: &[Seq]| {
             let begin = notes.first().map_or(Seq::ZERO, |first| (*first).max(seq.next()));
             let end = notes.get(1).copied().unwrap_or(self.row.last_seq.next());

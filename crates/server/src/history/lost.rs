@@ -12,7 +12,7 @@ pub const fn is_lost(run: &Run) -> bool {
     run.is_lost()
 }
 
-pub(super) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {
+pub(crate) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {
     let removed = placeholders(cluster, id, seqs, at_ms);
     Run {
         sender: UserId { cluster, number: LOST_SENDER },

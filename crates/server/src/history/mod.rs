@@ -21,6 +21,8 @@ mod visible;
 
 pub(crate) use locator::Locator;
 pub use lost::is_lost;
+#[cfg(test)]
+pub(crate) use lost::stand_ins;
 pub(crate) use pushes::{PageRequest, Pushes};
 pub(crate) use serving::serve;
 pub(crate) use thread_finder::{FoundThread, PLACING_TIME, ThreadFinder, last_writers};

@@ -3,7 +3,7 @@
 use super::ROWS_PER_COMMAND;
 use super::pages::Pages;
 use crate::handle::ServerHandle;
-use crate::history::{History, HistoryError, is_lost};
+use crate::history::{History, HistoryError};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{Slots, range_of, slot_of};
@@ -76,6 +76,8 @@ struct Message {
     /// The device whose byte count includes it, if any.
     device: Option<DeviceId>,
     bytes: u64,
+    /// Also true for a lost message, which may have been a note. Each note that is missed would hide
+    /// an unread message.
     is_note: bool,
 }
 
@@ -89,7 +91,7 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
         },
         device: run.is_from_device().then_some(run.device),
         bytes: counted_bytes(body),
-        is_note: body.is_change() || (run.is_note(body) && !is_lost(run)),
+        is_note: body.is_change() || run.is_note(body),
     })
 }
 
@@ -200,7 +202,14 @@ impl Plan {
         }
     }
 
-    pub(super) fn into_adjustment(self) -> Adjustment {
+    pub(super) fn into_adjustment(mut self, state: &State) -> Adjustment {
+        // Lost messages were counted as notes, but the room knows how many there can be.
+        for cut in self.histories.values_mut() {
+            if let Some(room) = state.room(cut.conversation) {
+                let most = room.notes_upto(cut.remove_upto);
+                cut.notes = cut.notes.min(most.saturating_sub(room.row.space.removed_notes));
+            }
+        }
         Adjustment {
             version: self.version,
             histories: self.histories.into_values().collect(),

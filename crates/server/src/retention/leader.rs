@@ -62,7 +62,7 @@ impl Leader<'_> {
         {
             let messages = plan.messages;
             let has_more = plan.is_full();
-            let cut = plan.into_adjustment();
+            let cut = self.server.state.read(|r| plan.into_adjustment(&r.state));
             sizes.iter_mut().for_each(|sizes| sizes.cut(&cut));
             if !self.propose(cut, settings).await {
                 break;

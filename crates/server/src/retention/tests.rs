@@ -5,7 +5,7 @@ use super::pages::Pages;
 use super::recount::Counts;
 use super::sizes::Sizes;
 use crate::StateReader;
-use crate::history::{History, HistoryError};
+use crate::history::{History, HistoryError, stand_ins};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use rand::RngExt;
@@ -40,6 +40,8 @@ struct World {
     store: Arc<Memory>,
     index: u64,
     unreachable: Option<ConversationId>,
+    /// The messages up to this seq are lost.
+    lost_upto: Seq,
 }
 
 #[async_trait]
@@ -53,6 +55,10 @@ impl Pages for World {
         if self.unreachable == Some(id) {
             return Err(HistoryError::NoHolder);
         }
+        if seqs.from <= self.lost_upto {
+            let lost = SeqRange::new(seqs.from, seqs.to.min(self.lost_upto));
+            return Ok(vec![stand_ins(CLUSTER, id, lost, 0)]);
+        }
         History::local(self.store.clone(), StateReader::default()).read(id, seqs, max_bytes).await
     }
 }
@@ -64,6 +70,7 @@ impl World {
             store: Arc::new(Memory::new(NodeId(1))),
             index: 1000,
             unreachable: None,
+            lost_upto: Seq::ZERO,
         };
         world.apply(Command::InitCluster { cluster: CLUSTER, name: "west".into() });
         world.apply(Command::SetFormat(format));
@@ -126,7 +133,7 @@ impl World {
 
     fn plan_for(&self, limits: Limits) -> Command {
         let plan = block_on(Planner::default().plan(self, limits, self.index * 1000)).unwrap();
-        Command::Space(SpaceCommand::Adjust(plan.into_adjustment()))
+        Command::Space(SpaceCommand::Adjust(plan.into_adjustment(&self.state)))
     }
 
     fn recount(&mut self, counts: Counts) -> Sizes {
@@ -302,5 +309,27 @@ fn an_unreachable_conversation_holds_up_only_counts_and_the_size_of_the_cluster(
         world.round();
         world.unreachable = None;
         assert_eq!(world.texts(), left);
+    }
+}
+
+#[test]
+fn lost_messages_that_expire_hide_no_unread_ones() {
+    // The room remembers the seqs of 3 reactions, but not those of 30. Then the count may be too
+    // high by the 2 lost texts.
+    for (kept, expected) in [(3, 3..=3), (30, 30..=32)] {
+        let mut world = World::new(Format::CURRENT);
+        world.send(ROOM, texts(2));
+        world.send(ROOM, vec![Body::reaction("👍", message(1)); 5]);
+        world.lost_upto = world.state.last_seq(ROOM).unwrap();
+        world.index += 1000;
+        for _ in 0..kept {
+            world.send(ROOM, vec![Body::text("new"), Body::reaction("👍", message(8))]);
+        }
+        world.limit(None, 500, 0);
+        world.apply(world.plan());
+        assert_eq!(world.state.removed_upto(ROOM), world.lost_upto);
+        let room = world.state.room(ROOM).unwrap();
+        let unread = room.unread(room.member(user(2)).unwrap());
+        assert!(expected.contains(&unread), "{unread} of {kept}");
     }
 }

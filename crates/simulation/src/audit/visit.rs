@@ -147,11 +147,13 @@ impl Visit {
             // A cut may reach the server between the login and the answer.
             let cut = conversation.cut_upto(u64::MAX);
             let may_have_lost = model.at(site).losses.affect_any_of(conversation);
-            // Retention cannot tell which of the lost messages were notes.
-            let is_countable = cut == 0 || !may_have_lost;
-            if is_countable && conversation.cut_upto(self.reader.floor.index) == cut {
+            if conversation.cut_upto(self.reader.floor.index) == cut {
                 let read = info.read.max(info.visible_from.previous()).0;
-                let unread = conversation.unread(read, may_have_lost);
+                let mut unread = conversation.unread(read, may_have_lost);
+                // Retention cannot tell which of the lost messages were notes, so the count errs high.
+                if cut > 0 && may_have_lost {
+                    unread = *unread.start()..=conversation.last_seq() - cut;
+                }
                 let mentions = conversation.mentions(person, read, may_have_lost);
                 ensure!(
                     unread.contains(&info.unread) && mentions.contains(&info.mentions),
