@@ -89,6 +89,11 @@ pub enum Event {
     Opened {
         conversation: ConversationId,
     },
+    /// Retention has removed messages of a direct conversation. A room reports that with
+    /// [`Self::RoomChanged`].
+    Truncated {
+        conversation: ConversationId,
+    },
     /// A user was renamed or deleted. Goes to those who have a direct conversation with them.
     Renamed(Box<Rename>),
     /// A local user's entry in the directory was added or changed.

@@ -338,6 +338,10 @@ impl RecentState {
             }
         } else if let Some(chat) = self.chats.get_mut(&info.id) {
             chat.info = info;
+            let before: usize = chat.runs.iter().map(memory_of).sum();
+            // The removed texts must leave the file, too.
+            self.needs_rewrite |= drop_removed(chat);
+            self.bytes = self.bytes + chat.runs.iter().map(memory_of).sum::<usize>() - before;
         } else if self.chats.len() < CONVERSATIONS {
             let chat = RecentConversation { info, runs: VecDeque::new(), skipped: None };
             self.chats.insert(chat.info.id, chat);
@@ -471,6 +475,28 @@ fn set_read(room: &mut RoomInfo, last_seq: Seq, read: Seq) {
     let left = last_seq.since(room.read);
     room.unread = room.unread.min(left);
     room.mentions = room.mentions.min(u32::try_from(left).unwrap_or(u32::MAX));
+}
+
+/// Drops the messages that retention has removed, and the texts of their edits and reactions. Returns
+/// false if there are none.
+fn drop_removed(chat: &mut RecentConversation) -> bool {
+    let upto = chat.info.removed_upto;
+    let mut removed = BTreeSet::new();
+    for run in &chat.runs {
+        let seqs = run.first_seq.through(run.last_seq().min(upto));
+        removed.extend(seqs.map(|seq| run.id(seq.since(run.first_seq))));
+    }
+    if removed.is_empty() {
+        return false;
+    }
+    let kept = |run| cut(run, upto.saturating_add(1), Seq::MAX);
+    chat.runs = chat.runs.drain(..).filter_map(kept).collect();
+    for body in chat.runs.iter_mut().flat_map(|run| &mut run.bodies) {
+        if body.subject().is_some_and(|id| removed.contains(&id)) {
+            body.clear();
+        }
+    }
+    true
 }
 
 /// Removes the texts of deleted messages and of their edits and reactions. Returns false if there

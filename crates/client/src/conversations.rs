@@ -37,7 +37,7 @@ pub struct ConversationInfo {
 
 convert!(struct ConversationInfo = wire::message::ConversationInfo {
     id, kind, members, last_seq, title, last_at_ms, room,
-});
+} and { removed_upto: Seq::ZERO });
 
 impl ConversationInfo {
     #[must_use]

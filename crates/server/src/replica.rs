@@ -159,8 +159,8 @@ impl Replica {
         for (_, notification) in notifications {
             let SessionEvent::Posted(posted) = notification else { continue };
             let Some(mut runs) = with_subjects.remove(&posted.conversation) else { continue };
-            let recent = &self.reader.recent_sends;
-            let subjects = push_subjects(&*self.store, recent, posted.conversation, &runs).await;
+            let subjects =
+                push_subjects(&*self.store, &self.reader, posted.conversation, &runs).await;
             let Some(subjects) = subjects else {
                 posted.push = None;
                 continue;
@@ -345,6 +345,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             | Event::Unnotified { device, .. }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
+            | Event::Truncated { conversation }
             | Event::Posted { conversation, .. }
             | Event::DetailsChanged { conversation, user: None }
             | Event::RoomChanged { room: conversation } => members(*conversation),

@@ -222,6 +222,7 @@ fn flow() -> Vec<Reply> {
         last_seq,
         title: POISON.to_owned(),
         last_at_ms: 0,
+        removed_upto: Seq::ZERO,
         room: (kind == Kind::Room).then(room),
     };
     let both = vec![member(1, "alice"), member(2, POISON)];

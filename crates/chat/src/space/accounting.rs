@@ -186,7 +186,10 @@ impl State {
             &mut room.row.space
         } else if let Some(direct) = self.conversations.get_mut(&id) {
             changes.conversations.insert(id);
-            // Clients count unread messages from the markers. There is no event: nobody read them.
+            if upto > direct.row.space.removed_upto {
+                changes.events.push(Event::Truncated { conversation: id });
+            }
+            // Clients count unread messages from the markers. Nobody read them, so no `Marked`.
             for member in &direct.row.members {
                 let MarkerPair { delivered, read } =
                     direct.marks.get(member).copied().unwrap_or_default();

@@ -45,6 +45,7 @@ pub(super) fn conversation(read: u64, last_seq: u64) -> Reply {
         last_seq: Seq(last_seq),
         title: String::new(),
         last_at_ms: 1,
+        removed_upto: Seq::ZERO,
         room: None,
     }])
 }

@@ -32,6 +32,7 @@ fn info(id: u64) -> ClientEvent {
         last_seq: Seq(0),
         title: String::new(),
         last_at_ms: 0,
+        removed_upto: Seq::ZERO,
         room: None,
     })
 }
@@ -45,6 +46,7 @@ fn room(id: u64, role: RoomRole) -> ConversationInfo {
         last_seq: Seq(5),
         title: format!("room-{id}"),
         last_at_ms: 500,
+        removed_upto: Seq::ZERO,
         room: Some(RoomInfo {
             topic: "what runs".into(),
             members: 30,
@@ -377,4 +379,22 @@ fn the_file_keeps_no_text_whose_deletion_the_cache_could_miss() {
         let file = std::fs::read(&path).unwrap();
         assert!(!file.windows(6).any(|part| part == b"secret"), "{case}");
     }
+}
+
+#[test]
+fn messages_that_retention_has_removed_leave_the_file_with_their_edits() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("recent");
+    let recent = open(&path, 1);
+    recent.record(&info(1));
+    let old = Run { bodies: vec![Body::text("secret"), Body::text("kept")], ..run(1, 1, 2) };
+    let edit = Run { bodies: vec![Body::edit("secret 2", old.id(0))], ..run(1, 3, 1) };
+    recent.record(&ClientEvent::Messages(old));
+    recent.record(&ClientEvent::Messages(edit));
+    recent.flush();
+    let ClientEvent::Conversation(direct) = info(1) else { unreachable!() };
+    recent.record(&ClientEvent::Conversation(ConversationInfo { removed_upto: Seq(1), ..direct }));
+    recent.flush();
+    assert!(!String::from_utf8_lossy(&std::fs::read(&path).unwrap()).contains("secret"));
+    assert_eq!(texts(&open(&path, 1), 1), ["kept", "deleted"]);
 }

@@ -118,6 +118,7 @@ fn a_read_only_server_that_missed_a_join_causes_no_repeats() {
             last_seq: Seq(last_seq),
             title: "ops".into(),
             last_at_ms: 1,
+            removed_upto: Seq::ZERO,
             room: Some(RoomInfo { role, ..RoomInfo::default() }),
         }])
     };

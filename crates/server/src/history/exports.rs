@@ -135,8 +135,7 @@ impl History {
             return Ok(false);
         }
         // Every server stores the exported messages, so no holder is asked.
-        let mut subjects =
-            self.subjects(Visibility::All, run.conversation, vec![run.clone()]).await?;
+        let mut subjects = self.subjects_here(run.conversation, vec![run.clone()]).await?;
         let mut exported = vec![run.seqs()];
         for subject in subjects.values_mut() {
             let Subject::At(seq) = *subject else { continue };

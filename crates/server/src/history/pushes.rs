@@ -1,5 +1,6 @@
 //! Reads the messages that a session has not pushed yet, without encoding them again.
 
+use super::visible::VisiblePage;
 use super::{History, HistoryError};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
@@ -26,13 +27,16 @@ pub(crate) struct Pushes {
     pub encoded: Vec<Bytes>,
     /// The last seq that they cover. Below the first requested one: not in the store yet.
     pub upto: Seq,
+    /// See [`VisiblePage::hides_edit_of_lost`].
+    pub hides_edit_of_lost: bool,
 }
 
 impl History {
     /// Reads stored messages. Returns each value as a push, and the last seq they cover.
     pub(crate) async fn pushes(&self, request: PageRequest) -> Result<Pushes, HistoryError> {
         let PageRequest { conversation, from, to, device, echo, visibility } = request;
-        let values = self.visible_page(visibility, conversation, SeqRange::new(from, to)).await?;
+        let VisiblePage { values, hides_edit_of_lost } =
+            self.visible_page(visibility, conversation, SeqRange::new(from, to)).await?;
         let mut upto = from.saturating_sub(1);
         let mut pushes = Vec::with_capacity(values.len());
         for (first_seq, value) in values {
@@ -49,6 +53,6 @@ impl History {
                 runs.into_iter().filter_map(|run| client::cut(run, from, Seq::MAX)).collect();
             pushes.push(client::encode_reply(&Reply::Push { runs, index }));
         }
-        Ok(Pushes { encoded: pushes, upto })
+        Ok(Pushes { encoded: pushes, upto, hides_edit_of_lost })
     }
 }

@@ -28,7 +28,7 @@ impl History {
         id: ConversationId,
         seqs: SeqRange,
     ) -> Result<Vec<Run>, HistoryError> {
-        Ok(runs_in(self.visible_page(visibility, id, seqs).await?, seqs)?)
+        Ok(runs_in(self.visible_page(visibility, id, seqs).await?.values, seqs)?)
     }
 
     /// The message at a seq, as a run of its own.

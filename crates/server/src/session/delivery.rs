@@ -325,10 +325,14 @@ impl Delivery {
         Some(info(state, direct))
     }
 
-    /// The direct conversation with a user, if it was listed already.
-    pub(super) fn listed_with(&self, state: &State, user: UserId) -> Option<ConversationInfo> {
-        let id = state.direct(self.user, user).filter(|id| self.positions.contains_key(id))?;
-        Some(info(state, state.conversation(id)?))
+    /// A direct conversation, if it was listed already.
+    pub(super) fn listed_direct(
+        &self,
+        state: &State,
+        id: ConversationId,
+    ) -> Option<ConversationInfo> {
+        let direct = state.conversation(id).filter(|_| self.positions.contains_key(&id))?;
+        Some(info(state, direct))
     }
 
     /// Handles new messages. Returns the push if it directly follows the last one, and the user may

@@ -41,6 +41,7 @@ pub(crate) fn info(state: &State, direct: &ConversationState) -> ConversationInf
         last_seq: direct.row.last_seq,
         title: String::new(),
         last_at_ms: direct.row.last_at_ms,
+        removed_upto: direct.row.space.removed_upto,
         room: None,
     }
 }
@@ -76,6 +77,7 @@ pub(super) fn describe(
         last_seq: row.last_seq,
         title: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
         last_at_ms: row.last_at_ms,
+        removed_upto: row.space.removed_upto,
         room: Some(RoomInfo {
             topic: row.topic.clone(),
             switches: row.all_switches(),

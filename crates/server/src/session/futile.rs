@@ -50,10 +50,13 @@ pub(crate) struct Placed {
     pub writers: Vec<UserId>,
 }
 
-/// The result of checking changes and replies. The lists are in order.
+/// The result of checking changes and replies. All lists but `unverified` are in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Checked {
+    /// The changes to reject.
     pub futile: Vec<Change>,
+    /// The changes whose messages could not be read. All but the deletions are also in `futile`.
+    pub unverified: Vec<Change>,
     pub placed: Vec<Placed>,
     /// The send number of each edit, and the message that it changes, if that could be read.
     pub edited: Vec<(u64, Option<Body>)>,
@@ -73,25 +76,35 @@ pub(super) fn void(body: &mut Body) {
     body.refers_to = Some(MessageId::default());
 }
 
-/// The changes that would have no effect according to what this server has stored, in order. If a
-/// message's holders do not answer, that change and the later ones pass: a deletion must not wait.
+/// Finds the changes that would have no effect according to what this server has stored. If a
+/// message's holders do not answer, only its deletion passes, which must not wait. An edit or a
+/// reaction cannot wait either, because it would block the device's later messages.
 pub(crate) async fn futile(
     history: &History,
     state: &StateReader,
     user: UserId,
     changes: &[Change],
-) -> Result<Vec<Change>, HistoryError> {
+) -> Result<Checked, HistoryError> {
     let mut locator = Locator::default();
-    let mut futile = Vec::new();
+    let mut checked = Checked::default();
     for change in changes.iter().filter(|change| !change.is_reply()) {
-        match has_effect(history, state, &mut locator, user, change).await {
-            Ok(true) => {}
-            Ok(false) => futile.push(*change),
-            Err(HistoryError::NoHolder) => break,
-            Err(error) => return Err(error),
+        // Each failed lookup is slow, so a conversation gets only one.
+        let lookup = match checked.unverified.iter().any(|earlier| earlier.to == change.to) {
+            true => Err(HistoryError::NoHolder),
+            false => has_effect(history, state, &mut locator, user, change).await,
+        };
+        let passes = match lookup {
+            Err(HistoryError::NoHolder) => {
+                checked.unverified.push(*change);
+                change.kind == BodyKind::Deletion
+            }
+            result => result?,
+        };
+        if !passes {
+            checked.futile.push(*change);
         }
     }
-    Ok(futile)
+    Ok(checked)
 }
 
 /// See [`Checked::kept_by`]. A copy that cannot be looked up counts as one that stays.

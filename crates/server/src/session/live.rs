@@ -393,6 +393,9 @@ impl Session {
                 if seqs > 0 {
                     self.pushed += seqs;
                     page.encoded.into_iter().for_each(|push| self.send_encoded(push));
+                    if page.hides_edit_of_lost {
+                        self.warn_of_hidden_edit(conversation);
+                    }
                 }
             }
             Err(Failure::NoHolder) => {
@@ -413,8 +416,16 @@ impl Session {
 
     /// Describes the conversation with a user again, so that the client has their present name.
     pub(super) fn on_renamed(&mut self, user: UserId) {
+        let Some(own) = self.phase.account() else { return };
+        if let Some(id) = self.context.state.read(|r| r.state.direct(own.user, user)) {
+            self.describe_again(id);
+        }
+    }
+
+    /// Describes a direct conversation, if the client knows it already.
+    pub(super) fn describe_again(&mut self, id: ConversationId) {
         let Some(delivery) = self.phase.delivery() else { return };
-        if let Some(info) = self.context.state.read(|r| delivery.listed_with(&r.state, user)) {
+        if let Some(info) = self.context.state.read(|r| delivery.listed_direct(&r.state, id)) {
             self.send(Reply::Conversations(vec![info]));
         }
     }
@@ -438,8 +449,8 @@ impl Session {
         }
         live.look_again = None;
         let device = live.account.device;
-        if let Some((from, to)) = live.sends.next_lookup() {
-            self.ask(Query::Outcomes { device, from, to });
+        if let Some((from, to, target)) = live.sends.next_lookup() {
+            self.ask(Query::Outcomes { device, from, to, target });
         }
     }
 
@@ -465,6 +476,7 @@ impl Session {
         match result {
             Ok(checked) => {
                 live.sends.on_checked(&checked);
+                self.warn_of_unverified(&checked.unverified);
                 if checked.has_unplaced_reply {
                     self.warn_of_unplaced_reply();
                 }

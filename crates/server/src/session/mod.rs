@@ -357,6 +357,7 @@ impl Session {
             }
             Event::Expected { next, .. } => self.on_expected(next, index, now),
             Event::Opened { conversation } => self.on_opened(conversation),
+            Event::Truncated { conversation } => self.describe_again(conversation),
             Event::Renamed(rename) => self.on_renamed(rename.user),
             Event::Marked { conversation, user, delivered, read } => {
                 if let Some(delivery) = self.phase.delivery() {

@@ -4,9 +4,11 @@ use super::output::Outcomes;
 use super::pending_sends;
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
+use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{DeviceId, ONLY_GROUP, Seq};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
 use rustchat_wire::message::OutcomeRun;
 
 /// Collects the outcomes of a device's messages in order: refusals from the state, commits from the
@@ -17,6 +19,7 @@ pub(crate) async fn outcomes(
     device: DeviceId,
     from: u64,
     to: u64,
+    target: Target,
 ) -> Result<Outcomes, HistoryError> {
     let (refused, applied) = state.read(|r| {
         let sent = r.state.sent(device, ONLY_GROUP);
@@ -27,7 +30,7 @@ pub(crate) async fn outcomes(
     while next <= to {
         let found = match refused.iter().find(|run| run.first_number == next) {
             Some(run) => Ok(Some(*run)),
-            None => first_accepted(history, state, device, next, to).await,
+            None => first_accepted(history, state, device, next, to, target).await,
         };
         match found {
             Ok(Some(run)) => {
@@ -49,6 +52,7 @@ async fn first_accepted(
     device: DeviceId,
     from: u64,
     to: u64,
+    target: Target,
 ) -> Result<Option<OutcomeRun>, HistoryError> {
     // Decided before the lookup: a message that gets its seq meanwhile is not lost.
     let if_missing = lost_outcome(state, device, from);
@@ -71,16 +75,38 @@ async fn first_accepted(
     }
     // A message is missing only if all holders have answered.
     lookup?;
-    Ok(removed_outcome(state, device, from).or(if_missing))
+    let removed = state.read(|r| removed_outcome(&r.state, device, from, target));
+    Ok(removed.or(if_missing))
 }
 
-/// The outcome of a message that retention has removed. It was committed; its seq is exact only if
-/// the device's later removed messages directly followed it.
-fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    let last = state.read(|r| Some(r.state.sent(device, ONLY_GROUP)?.space.last_removed))?;
-    let first_seq = last.seq.saturating_sub(last.number.checked_sub(number)?).max(Seq::FIRST);
-    let outcome =
-        Outcome::Committed { conversation: last.conversation, first_seq, at_ms: last.at_ms };
+/// The outcome of a message that retention has removed. The state remembers the position of only
+/// the device's last such message. An earlier one gets the seq of a removed message in its own
+/// conversation, so that a client takes it neither for a kept message nor for another conversation's.
+fn removed_outcome(
+    state: &State,
+    device: DeviceId,
+    number: u64,
+    target: Target,
+) -> Option<OutcomeRun> {
+    let last = state.sent(device, ONLY_GROUP)?.space.last_removed;
+    let distance = last.number.checked_sub(number)?;
+    let conversation = match target {
+        Target::Conversation(id) => id,
+        Target::User(other) => {
+            let direct = state.owner(device).and_then(|sender| state.direct(sender, other));
+            direct.unwrap_or(last.conversation)
+        }
+    };
+    let seq = match conversation == last.conversation {
+        true => last.seq.saturating_sub(distance),
+        false => state.removed_upto(conversation),
+    };
+    // Nothing has expired there, so the message is lost.
+    if state.removed_upto(conversation) == Seq::ZERO && !state.shards().incomplete.is_empty() {
+        return None;
+    }
+    let first_seq = seq.max(Seq::FIRST);
+    let outcome = Outcome::Committed { conversation, first_seq, at_ms: last.at_ms };
     Some(OutcomeRun { first_number: number, count: 1, outcome })
 }
 

@@ -7,7 +7,7 @@ use crate::login_limits::passwords::PasswordError;
 use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
-use rustchat_chat::command::{Advance, ChangeFactor, Command, SessionRef};
+use rustchat_chat::command::{Advance, ChangeFactor, Command, SessionRef, Target};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::visibility::ReadAccess;
 use rustchat_chat::name::{FullName, UserName};
@@ -121,11 +121,12 @@ pub(crate) enum Query {
         seqs: SeqRange,
         ended_ms: Vec<u64>,
     },
-    /// The outcomes of a device's messages `from..=to`.
+    /// The outcomes of a device's messages `from..=to`, which it has sent to `target`.
     Outcomes {
         device: DeviceId,
         from: u64,
         to: u64,
+        target: Target,
     },
     /// Find this user's changes that would have no effect, and the threads of their replies.
     Futile(UserId, Vec<Change>),

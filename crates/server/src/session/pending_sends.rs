@@ -5,7 +5,7 @@
 use super::futile::{Change, Checked, checked_reference, void};
 use super::send_window::{Flight, SendWindow};
 use crate::disk_full::has_deletion;
-use rustchat_chat::command::Send;
+use rustchat_chat::command::{Send, Target};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{DeviceId, LogIndex};
 use rustchat_chat::limits;
@@ -102,6 +102,7 @@ enum PendingAck {
     Lookup {
         from: u64,
         to: u64,
+        target: Target,
     },
 }
 
@@ -109,7 +110,7 @@ impl PendingAck {
     fn range(&self) -> (u64, u64) {
         match self {
             Self::Decided(run) => (run.first_number, last(run)),
-            Self::Lookup { from, to } => (*from, *to),
+            Self::Lookup { from, to, .. } => (*from, *to),
         }
     }
 }
@@ -216,7 +217,7 @@ impl PendingSends {
             }
             if number <= self.decided_upto {
                 let last = self.decided_upto.min(number.saturating_add(bodies.len() as u64 - 1));
-                self.request_outcomes(number, last);
+                self.request_outcomes(number, last, run.to);
                 continue;
             }
             let until_pending =
@@ -406,7 +407,7 @@ impl PendingSends {
     /// Handles an outcome. All earlier messages have an outcome, too.
     pub(super) fn on_outcome(&mut self, run: OutcomeRun, index: LogIndex, now: Instant) {
         self.on_state(run.first_number.saturating_sub(1), index, now);
-        for (from, to) in self.settle(run.first_number, u64::from(run.count), now) {
+        for (from, to, _) in self.settle(run.first_number, u64::from(run.count), now) {
             self.acks.push_back(PendingAck::Decided(part(run, from, to)));
         }
         self.decided_upto = self.decided_upto.max(last(&run));
@@ -416,22 +417,22 @@ impl PendingSends {
     /// Notes that all messages up to this number have an outcome. Those still pending are looked
     /// up.
     pub(super) fn on_state(&mut self, last_number: u64, index: LogIndex, now: Instant) {
-        for (from, to) in self.settle(0, last_number.saturating_add(1), now) {
-            self.request_outcomes(from, to);
+        for (from, to, target) in self.settle(0, last_number.saturating_add(1), now) {
+            self.request_outcomes(from, to, target);
         }
         self.decided_upto = self.decided_upto.max(last_number);
         self.index = self.index.max(index);
     }
 
-    fn request_outcomes(&mut self, from: u64, to: u64) {
+    fn request_outcomes(&mut self, from: u64, to: u64, target: Target) {
         match self.acks.back_mut() {
             // Not extended during a lookup, which may be using its current bounds.
-            Some(PendingAck::Lookup { to: last, .. })
-                if *last + 1 == from && !self.is_looking_up =>
+            Some(PendingAck::Lookup { to: last, target: earlier, .. })
+                if *last + 1 == from && *earlier == target && !self.is_looking_up =>
             {
                 *last = to
             }
-            _ => self.acks.push_back(PendingAck::Lookup { from, to }),
+            _ => self.acks.push_back(PendingAck::Lookup { from, to, target }),
         }
     }
 
@@ -457,7 +458,7 @@ impl PendingSends {
     }
 
     /// Removes a range of messages from those pending. Returns the parts that were pending.
-    fn settle(&mut self, first: u64, count: u64, now: Instant) -> Vec<(u64, u64)> {
+    fn settle(&mut self, first: u64, count: u64, now: Instant) -> Vec<(u64, u64, Target)> {
         let last = first.saturating_add(count).saturating_sub(1);
         let before = self.pending.range(..first).next_back().map(|(n, _)| *n);
         let within = self.pending.range(first..=last.max(first)).map(|(n, _)| *n);
@@ -474,8 +475,8 @@ impl PendingSends {
             if let Some(flight) = pending.flight {
                 self.window.on_commit(flight, now);
             }
+            parts.push((from, to, pending.send.to));
             self.keep_rest(pending, from, to);
-            parts.push((from, to));
         }
         if !parts.is_empty() {
             self.last_progress = now;
@@ -508,10 +509,10 @@ impl PendingSends {
     }
 
     /// Takes the next range whose outcomes must be looked up. Returns each range once.
-    pub(super) fn next_lookup(&mut self) -> Option<(u64, u64)> {
+    pub(super) fn next_lookup(&mut self) -> Option<(u64, u64, Target)> {
         // Skips outcomes that the client knows: the record of a confirmed refusal may be gone.
         while !self.is_looking_up
-            && let Some(PendingAck::Lookup { from, to }) = self.acks.front_mut()
+            && let Some(PendingAck::Lookup { from, to, .. }) = self.acks.front_mut()
             && *from <= self.confirmed
         {
             *from = self.confirmed + 1;
@@ -519,12 +520,12 @@ impl PendingSends {
                 self.acks.pop_front();
             }
         }
-        let Some(PendingAck::Lookup { from, to }) = self.acks.front() else { return None };
+        let Some(PendingAck::Lookup { from, to, target }) = self.acks.front() else { return None };
         if self.is_looking_up {
             return None;
         }
         self.is_looking_up = true;
-        Some((*from, *to))
+        Some((*from, *to, *target))
     }
 
     /// Handles outcomes from a lookup, in order from the first requested number up to `covered`.
@@ -536,14 +537,14 @@ impl PendingSends {
         index: LogIndex,
     ) -> bool {
         self.is_looking_up = false;
-        let Some(&PendingAck::Lookup { from, to }) = self.acks.front() else { return true };
+        let Some(&PendingAck::Lookup { from, to, target }) = self.acks.front() else { return true };
         self.index = self.index.max(index);
         if covered < from {
             return false;
         }
         self.acks.pop_front();
         if covered < to {
-            self.acks.push_front(PendingAck::Lookup { from: covered + 1, to });
+            self.acks.push_front(PendingAck::Lookup { from: covered + 1, to, target });
         }
         self.acked_upto = self.acked_upto.max(covered.min(to));
         for run in runs.into_iter().rev() {
@@ -657,7 +658,6 @@ pub(crate) fn refused(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::command::Target;
     use rustchat_chat::ids::{ConversationId, Group};
     use std::sync::Arc;
 

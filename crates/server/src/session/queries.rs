@@ -22,8 +22,8 @@ use rustchat_chat::feature::Feature;
 use rustchat_chat::files::Upload;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::Run;
 use rustchat_chat::messages::visibility::ReadAccess;
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
@@ -94,9 +94,9 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
             // Boxed, because it would enlarge every query of every session.
             QueryResult::UnansweredReports(Box::pin(push).await.map_err(failed).ok().flatten())
         }
-        Query::Outcomes { device, from, to } => {
+        Query::Outcomes { device, from, to, target } => {
             let state = &queries.server.state;
-            let outcomes = outcomes(&queries.history, state, device, from, to).await;
+            let outcomes = outcomes(&queries.history, state, device, from, to, target).await;
             QueryResult::Outcomes(outcomes.map_err(failed))
         }
         Query::Futile(user, changes) => {
@@ -208,17 +208,20 @@ async fn surely_futile(
 ) -> Result<Checked, Failure> {
     let history = &queries.history;
     let state = &queries.server.state;
-    let suspects = futile(history, state, user, changes).await.map_err(failed)?;
+    let Checked { futile: suspects, mut unverified, .. } =
+        futile(history, state, user, changes).await.map_err(failed)?;
     if !suspects.is_empty() {
         barrier(&queries.server).await?;
     }
-    let futile = futile(history, state, user, &suspects).await.map_err(failed)?;
+    let confirmed = futile(history, state, user, &suspects).await.map_err(failed)?;
+    unverified.retain(|change| change.kind == BodyKind::Deletion);
+    unverified.extend(confirmed.unverified);
     let placed = match state.supports(Feature::Threads) {
         true => threads::place(history, state, user, changes).await,
         false => Checked::default(),
     };
     let kept_by = super::futile::kept_by(history, state, user, changes).await;
-    Ok(Checked { futile, kept_by, ..placed })
+    Ok(Checked { futile: confirmed.futile, unverified, kept_by, ..placed })
 }
 
 /// The result of a client's request for history.
@@ -318,7 +321,7 @@ async fn new_password(
 
 /// Like [`History::pushes`], but removed messages are skipped with a placeholder for the last one.
 /// Clients that do not know placeholders fetch the others.
-async fn retained_page(
+pub(super) async fn retained_page(
     history: &History,
     state: &StateReader,
     request: PageRequest,
@@ -333,6 +336,7 @@ async fn retained_page(
     Ok(Pushes {
         encoded: vec![encode_reply(&Reply::Push { runs, index: LogIndex::ZERO })],
         upto: removed,
+        hides_edit_of_lost: false,
     })
 }
 
@@ -405,7 +409,8 @@ pub(crate) async fn history(
     let to = fetch.to.min(last);
     let page = client::Page { request: fetch.request, conversation: fetch.conversation, from, to };
     let values = if from <= to {
-        history.visible_page(visibility, fetch.conversation, SeqRange::new(from, to)).await
+        let page = history.visible_page(visibility, fetch.conversation, SeqRange::new(from, to));
+        page.await.map(|page| page.values)
     } else {
         Ok(Vec::new())
     };

@@ -1,11 +1,12 @@
 //! Warns a client of messages that are committed, but do not reach those whom they are for.
 
 use super::Session;
+use super::futile::Change;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{MentionOutcome, Unnotified};
+use rustchat_chat::messages::{BodyKind, MentionOutcome, Unnotified};
 use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
@@ -55,6 +56,41 @@ impl Session {
             let text = format!(
                 "your deletion does not reach {cluster}, which got the message while the room was \
                  shared with it and still stores it: if it contains a secret, change that secret"
+            );
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    /// Tells the sender what becomes of changes whose messages could not be read.
+    pub(super) fn warn_of_unverified(&mut self, changes: &[Change]) {
+        if !self.knows(ClientFeatures::WARNINGS) {
+            return;
+        }
+        let consequence = |change: &Change| match change.kind {
+            BodyKind::Deletion => {
+                "your deletion takes effect only if the message is in this conversation: check \
+                 that when they are back"
+            }
+            _ => "your edit or reaction is rejected: try again when they are back",
+        };
+        for consequence in changes.iter().map(consequence).collect::<BTreeSet<_>>() {
+            let text =
+                format!("the servers that store the message do not answer, so {consequence}");
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    /// The client may have got the message before it was lost, and would keep showing its old text.
+    pub(super) fn warn_of_hidden_edit(&mut self, conversation: ConversationId) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            let place = self.context.state.read(|r| {
+                let room = r.state.room(conversation).filter(|room| !room.is_group());
+                room.and_then(|room| room.row.name.as_ref()).map(ToString::to_string)
+            });
+            let place = place.unwrap_or_else(|| "one of your conversations".to_owned());
+            let text = format!(
+                "an edit in {place} cannot be shown, because the cluster no longer has its \
+                 message: if you still see that message, its text is out of date"
             );
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }

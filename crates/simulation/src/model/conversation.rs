@@ -252,6 +252,10 @@ impl Conversation {
         // Only an edit tells a server which message a reaction to that edit belongs to.
         let mut is_chain_cut = false;
         for depth in 0.. {
+            // A sender's client has its own changes from its outbox.
+            if self.is_cut(subject.seq, floor) && message.sender != Some(person) {
+                return Sight::Hidden("retention has removed the message that it changes");
+            }
             is_certain &= depth < CHAIN
                 && !self.is_cut(subject.seq, u64::MAX)
                 && !self.deleted_later.contains(&subject.seq);

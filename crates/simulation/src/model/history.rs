@@ -336,7 +336,9 @@ impl History {
                     .extend((!is_certain).then_some((message.seq, follower)));
             }
         }
-        conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)?;
+        // Only a deletion passes while the holders of its message are down.
+        let is_unchecked = is_imported || (entry.is_sharded && message.kind == Kind::Deletion);
+        conversation.append(message.clone(), mentioned, is_unchecked)?;
         let invitee = message.invitee().filter(|it| self.accounts.contains_key(it));
         match invitee {
             Some(person) if !conversation.is_copy() => {

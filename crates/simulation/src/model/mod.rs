@@ -222,9 +222,10 @@ impl Model {
         let written = self.written[token.0];
         let history = self.at(written.site);
         let found = history.find(token).map(|message| (message.conversation, message.seq));
-        // A server only guesses the place of a message that retention has removed.
+        // A message that retention has removed may get the seq of another removed one.
         let is_there = found.is_some_and(|(id, seq)| {
-            place == (id, seq) || history.conversations[&id].is_cut(seq, u64::MAX)
+            let is_cut = |seq| history.conversations[&id].is_cut(seq, u64::MAX);
+            place == (id, seq) || (place.0 == id && is_cut(seq) && is_cut(place.1))
         });
         match is_there || (found.is_none() && history.undone.contains(&token)) {
             true => Ok(()),
@@ -242,11 +243,7 @@ impl Model {
     ) -> Sight {
         let history = self.at(site);
         let conversation = &history.conversations[&message.conversation];
-        let is_second_reaction = conversation.subject_of(message).kind == Kind::Reaction
-            && conversation.subject_of(message).seq != message.seq;
         match conversation.sight(person, message, history.index_for(person, floor)) {
-            // It is accepted only while the holders of the first one are down, and may be shown.
-            _ if is_second_reaction && history.was_sharded() => Sight::Either,
             hidden @ Sight::Hidden(_) => hidden,
             // The message that it changes may be lost.
             _ if message.is_change() && history.losses.affect_any_of(conversation) => Sight::Either,

@@ -219,6 +219,7 @@ impl Bench {
             last_seq: Seq(last_seq),
             title: String::new(),
             last_at_ms: 0,
+            removed_upto: Seq::ZERO,
             room: None,
         }));
     }
@@ -376,6 +377,7 @@ fn room(n: u64, title: &str, who: &[u64], last_seq: u64, read: u64) -> Conversat
         last_seq: Seq(last_seq),
         title: title.into(),
         last_at_ms: 0,
+        removed_upto: Seq::ZERO,
         room: Some(RoomInfo {
             members: u32::try_from(who.len()).unwrap(),
             role: RoomRole::Member,

@@ -171,6 +171,7 @@ conversion!(struct ConversationInfo = pb::Conversation {
     last_seq: _,
     title,
     last_at_ms,
+    removed_upto: _,
     room: _,
 });
 conversion!(struct Member = pb::Member { user: _, name, delivered: _, read: _, role: _, since: _ });

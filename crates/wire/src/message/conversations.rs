@@ -19,6 +19,8 @@ pub struct ConversationInfo {
     pub title: String,
     /// Commit time of the last message, in milliseconds of UNIX time; 0 if unknown.
     pub last_at_ms: u64,
+    /// Retention has removed the messages up to this seq. Always 0 from a server up to version 0.4.0.
+    pub removed_upto: Seq,
     /// `None` for a direct conversation.
     pub room: Option<RoomInfo>,
 }

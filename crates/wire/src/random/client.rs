@@ -235,6 +235,7 @@ fn info(rng: &mut StdRng) -> ConversationInfo {
         title: text(rng),
         last_at_ms: rng.random(),
         room: some(rng, rooms::info),
+        removed_upto: Seq(rng.random()),
     }
 }
 

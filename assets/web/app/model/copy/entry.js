@@ -50,6 +50,7 @@ function describe(model, conversation, { runs }, before) {
     title: room ? conversation.name.slice(1) : "",
     lastSeq,
     lastAtMs: BigInt(conversation.lastAtMs),
+    removedUpto: room ? 0n : conversation.firstSeq - 1n,
     room: room && { ...room, read, unread, pushedFrom: 0n },
     members: room
       ? groupMembers

@@ -46,8 +46,8 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             let page = block_on(server.history.pushes(change));
             QueryResult::Page(change.conversation, page.map_err(|_| failure))
         }
-        Query::Outcomes { device, from, to } => {
-            let found = outcomes(&server.history, &server.state, device, from, to);
+        Query::Outcomes { device, from, to, target } => {
+            let found = outcomes(&server.history, &server.state, device, from, to, target);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
         Query::UnansweredReports { .. } => QueryResult::UnansweredReports(None),

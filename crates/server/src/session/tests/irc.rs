@@ -7,7 +7,6 @@ use crate::irc::bridge::Bridge;
 use crate::irc::history;
 use crate::irc::positions::ReplayPosition;
 use crate::placement::Destination;
-use crate::session::futile::Checked;
 use crate::session::futile::futile;
 use crate::session::outcomes::outcomes;
 use crate::session::{Output, Query, QueryResult, Session};
@@ -222,13 +221,12 @@ impl<'a> World<'a> {
                 let page = block_on(history.pushes(request));
                 QueryResult::Page(request.conversation, Ok(page.unwrap()))
             }
-            Query::Outcomes { device, from, to } => {
-                let found = block_on(outcomes(history, state, device, from, to));
+            Query::Outcomes { device, from, to, target } => {
+                let found = block_on(outcomes(history, state, device, from, to, target));
                 QueryResult::Outcomes(Ok(found.unwrap()))
             }
             Query::Futile(user, changes) => {
-                let futile = block_on(futile(history, state, user, &changes)).unwrap();
-                QueryResult::Futile(Ok(Checked { futile, ..Checked::default() }))
+                QueryResult::Futile(Ok(block_on(futile(history, state, user, &changes)).unwrap()))
             }
             Query::Rooms(list) => {
                 QueryResult::Request(encode_reply(&state.read(|r| list.answer(&r.state))))

@@ -4,8 +4,8 @@ use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, welcomed_after};
 use crate::hub::Mailbox;
 use crate::irc;
-use crate::session::futile::Checked;
 use crate::session::futile::futile;
+use crate::session::outcomes::outcomes;
 use crate::session::{Failure, Output, Query, QueryResult, Session, queries};
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target,
@@ -19,10 +19,15 @@ use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
-use rustchat_chat::space::{Adjustment, HistoryAdjustment, SpaceCommand};
+use rustchat_chat::space::{
+    Adjustment, DeviceAdjustment, HistoryAdjustment, LastRemoved, SpaceCommand,
+};
 use rustchat_irc::query::{self, Anchor, Selection};
+use rustchat_store::{Removals, Sweeper};
 use rustchat_wire::client::decode_reply;
-use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Hello, Reply, Request, SendRun};
+use rustchat_wire::message::{
+    ClientFeatures, ConversationInfo, Cursor, Fetch, Hello, Reply, Request, SendRun,
+};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -90,14 +95,43 @@ impl Chat {
 
     /// Commits Alice's bodies unchecked, as a server of version 0.2.0 does. Returns the first ID.
     fn post(&mut self, room: ConversationId, bodies: &[Body]) -> MessageId {
+        self.post_to(Target::Conversation(room), bodies)
+    }
+
+    fn post_to(&mut self, to: Target, bodies: &[Body]) -> MessageId {
         let device = DeviceId([ALICE; 16]);
         let confirmed = self.last_number(ALICE);
         let first_number = confirmed + 1;
-        let to = Target::Conversation(room);
         let bodies = bodies.into();
         let send = Send { device, epoch: 0, group: 0, first_number, confirmed, to, bodies };
         self.commit(vec![Command::Send(send)]);
         message(ALICE, first_number)
+    }
+
+    /// Lets retention remove all present messages of a conversation. The last is Alice's latest.
+    fn expire(&mut self, conversation: ConversationId) {
+        let seq = Seq(self.last_seq(conversation));
+        let version = self.server.state.read(|r| r.state.meta().space.version);
+        let histories =
+            vec![HistoryAdjustment { conversation, remove_upto: seq, bytes: 0, notes: 0 }];
+        let last_removed =
+            LastRemoved { number: self.last_number(ALICE), conversation, seq, at_ms: 1 };
+        let devices =
+            vec![DeviceAdjustment { device: DeviceId([ALICE; 16]), bytes: 0, last_removed }];
+        let cut = Adjustment { version, histories, devices, recounted: None };
+        self.commit(vec![Command::Space(SpaceCommand::Adjust(cut))]);
+    }
+
+    /// Deletes the expired messages from the store.
+    fn sweep(&self) {
+        let removals = self.server.state.read(|r| Removals::of(&r.state));
+        assert!(block_on(Sweeper::default().sweep(&*self.server.store, &removals)).unwrap());
+    }
+
+    /// Alice writes to Bob. Returns their conversation.
+    fn post_direct(&mut self, text: &str) -> ConversationId {
+        self.post_to(Target::User(user(BOB)), &[Body::text(text)]);
+        self.server.state.read(|r| r.state.direct(user(ALICE), user(BOB))).unwrap()
     }
 
     fn fetch(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
@@ -168,6 +202,9 @@ struct Online {
     now: Instant,
     pushed: Vec<Run>,
     outcomes: Vec<Result<(), Refusal>>,
+    /// The conversation and seq of each acknowledged run.
+    positions: Vec<(ConversationId, Seq)>,
+    described: Vec<ConversationInfo>,
     pages_read: usize,
     /// This many checks of changes fail first.
     failing_checks: usize,
@@ -185,8 +222,17 @@ impl Online {
         session.on_frame(Request::Resume { cursor: Cursor::default(), have: received }, now);
         let pushed = Vec::new();
         let outcomes = Vec::new();
-        let mut online =
-            Self { session, mailbox, now, pushed, outcomes, pages_read: 0, failing_checks: 0 };
+        let mut online = Self {
+            session,
+            mailbox,
+            now,
+            pushed,
+            outcomes,
+            positions: Vec::new(),
+            described: Vec::new(),
+            pages_read: 0,
+            failing_checks: 0,
+        };
         online.run(chat);
         online
     }
@@ -211,7 +257,7 @@ impl Online {
         match output {
             Output::Ask(Query::Page(request)) => {
                 self.pages_read += 1;
-                let page = block_on(history.pushes(request)).unwrap();
+                let page = block_on(queries::retained_page(history, state, request)).unwrap();
                 self.session.on_answer(QueryResult::Page(request.conversation, Ok(page)), self.now);
             }
             Output::Ask(Query::Futile(..)) if self.failing_checks > 0 => {
@@ -221,10 +267,14 @@ impl Online {
                 self.session.on_tick(self.now);
             }
             Output::Ask(Query::Futile(user, changes)) => {
-                let futile = block_on(futile(history, state, user, &changes)).unwrap();
-                let found = Checked { futile, ..Checked::default() };
+                let found = block_on(futile(history, state, user, &changes)).unwrap();
                 self.session.on_answer(QueryResult::Futile(Ok(found)), self.now);
             }
+            Output::Ask(Query::Outcomes { device, from, to, target }) => {
+                let found = block_on(outcomes(history, state, device, from, to, target)).unwrap();
+                self.session.on_answer(QueryResult::Outcomes(Ok(found)), self.now);
+            }
+            Output::Send(Reply::Conversations(infos)) => self.described.extend(infos),
             Output::Submit(command) => chat.commit(vec![command]),
             Output::Encoded(frame) => match decode_reply(frame).unwrap() {
                 Reply::Push { runs, .. } => self.pushed.extend(runs),
@@ -232,6 +282,9 @@ impl Online {
             },
             Output::Send(Reply::Ack(ack)) => {
                 for run in ack.outcomes {
+                    if let Outcome::Committed { conversation, first_seq, .. } = run.outcome {
+                        self.positions.push((conversation, first_seq));
+                    }
                     let result = match run.outcome {
                         Outcome::Refused(refusal) => Err(refusal),
                         _ => Ok(()),
@@ -465,4 +518,59 @@ fn a_message_counts_as_removed_although_this_server_still_has_it() {
     chat.commit(vec![Command::Space(SpaceCommand::Adjust(cut))]);
     assert_eq!(texts(&chat.fetch(BOB, BOARD)), ["new"]);
     assert_eq!(block_on(chat.server.history.seq_of(BOARD, Seq::FIRST, old)).unwrap(), None);
+}
+
+#[test]
+fn changes_expire_with_their_message() {
+    for is_swept in [false, true] {
+        let mut chat = Chat::new();
+        chat.add_bob(OPS);
+        let old = chat.post(OPS, &[Body::text("secret")]);
+        chat.expire(OPS);
+        if is_swept {
+            chat.sweep();
+        }
+        let mut bob = Online::new(&mut chat, BOB);
+        let kept = chat.post(OPS, &[Body::text("helo")]);
+        let edit = chat.post(OPS, &[Body::edit("secret 2", old), Body::edit("hello", kept)]);
+        bob.run(&mut chat);
+        chat.post(OPS, &[Body::reaction("secret 3", old), Body::reaction("secret 4", edit)]);
+        bob.run(&mut chat);
+        assert_eq!(texts(&bob.pushed), ["helo", "hello"]);
+        assert_bob_reads(&mut chat, OPS, &["helo", "hello"]);
+    }
+}
+
+#[test]
+fn an_expired_message_is_acknowledged_in_its_own_conversation() {
+    let mut chat = Chat::new();
+    let direct = chat.post_direct("old");
+    chat.expire(direct);
+    chat.post(OPS, &[Body::text("old")]);
+    chat.expire(OPS);
+    chat.sweep();
+    let mut alice = Online::new(&mut chat, ALICE);
+    let targets = [Target::User(user(BOB)), Target::Conversation(OPS)];
+    let again = |(to, first_number)| SendRun {
+        group: 0,
+        first_number,
+        to,
+        bodies: vec![Body::text("old")],
+    };
+    let runs = targets.into_iter().zip(1..).map(again).collect();
+    alice.session.on_frame(Request::Send { runs, confirmed: 0 }, alice.now);
+    alice.run(&mut chat);
+    assert_eq!(alice.positions, [(direct, Seq(1)), (OPS, Seq(chat.last_seq(OPS)))]);
+}
+
+#[test]
+fn a_client_is_told_when_direct_messages_expire() {
+    let mut chat = Chat::new();
+    let direct = chat.post_direct("old");
+    let mut bob = Online::new(&mut chat, BOB);
+    bob.described.clear();
+    chat.expire(direct);
+    bob.run(&mut chat);
+    let removed: Vec<_> = bob.described.iter().map(|info| (info.id, info.removed_upto)).collect();
+    assert_eq!(removed, [(direct, Seq(1))]);
 }

@@ -20,6 +20,7 @@ fn rename(bench: &mut Bench, n: u64, number: u64, name: &str) {
         last_seq: Seq::ZERO,
         title: String::new(),
         last_at_ms: 0,
+        removed_upto: Seq::ZERO,
         room: None,
     }));
 }

@@ -60,6 +60,7 @@ fn a_long_name_leaves_room_for_the_mark() {
         last_seq: Seq::ZERO,
         title: String::new(),
         last_at_ms: 0,
+        removed_upto: Seq::ZERO,
         room: None,
     }));
     tell(&mut b, &[3], &[]);

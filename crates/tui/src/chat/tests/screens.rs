@@ -264,6 +264,7 @@ fn a_long_list_keeps_the_open_one_in_view_and_counts_the_hidden() {
             last_seq: Seq(n % 2),
             title: String::new(),
             last_at_ms: 0,
+            removed_upto: Seq::ZERO,
             room: None,
         }));
     }
