@@ -95,3 +95,21 @@ fn a_queued_message_keeps_its_recipient_although_a_restore_has_lost_the_conversa
     let to_bob = Recipient::Known(Target::User(user(BOB)));
     assert_eq!(next.model.chats.iter().next().unwrap().recipient(), Some(to_bob));
 }
+
+#[test]
+fn a_removal_that_the_server_reports_drops_messages_and_their_edits_at_once() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("alt+1");
+    b.say(1, BOB, 1, &["secret", "recent"]);
+    b.post(1, BOB, 3, vec![Body::edit("secret 2", run(1, BOB, 1, &["secret"]).id(0))]);
+    assert!(b.screen().contains("secret 2"));
+    let direct =
+        ConversationInfo { kind: Kind::Direct, room: None, ..room(1, "", &[ALICE, BOB], 3, 0) };
+    b.tell(ClientEvent::Conversation(ConversationInfo { removed_upto: Seq(1), ..direct }));
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("/export_a.md enter");
+    let exported = b.requested::<requests::ExportLoaded>().remove(0).text;
+    for text in [b.screen(), exported] {
+        assert!(text.contains("recent") && !text.contains("secret"), "{text}");
+    }
+}

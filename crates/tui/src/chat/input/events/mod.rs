@@ -193,6 +193,7 @@ fn on_conversation(model: &mut Model, info: ConversationInfo) {
         chat.last_seq = chat.last_seq.max(info.last_seq);
         chat.roster.members = info.members;
         chat.listing.latest_ms = chat.listing.latest_ms.max(info.last_at_ms);
+        chat.remove_upto(me, info.removed_upto);
         chat.set_read(me, read);
     }
     // The user may already have a conversation here that was started by name.

@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 
 /// Messages per page of history.
 pub(crate) const PAGE: u64 = 100;
-/// The open conversation is checked for removed messages this often, in milliseconds.
+/// The open conversation is checked for removed messages this often, in milliseconds. Servers up to
+/// version 0.4.0 do not report those of direct conversations.
 const RETENTION_CHECK_MS: u64 = 5 * 60_000;
 
 impl Chat {

@@ -31,11 +31,8 @@ impl Chat {
         }
         let ahead = self.read.upto;
         self.room = Some(room);
-        let first = self.first();
-        if self.messages.first_seq().is_some_and(|seq| seq < first) {
-            // After joining again, earlier messages are hidden.
-            self.unload(first);
-        }
+        // Retention removes messages, and after joining again, earlier ones are hidden.
+        self.unload_hidden();
         self.last_seq = self.last_seq.max(last_seq);
         self.read.upto = read;
         self.recount(me);

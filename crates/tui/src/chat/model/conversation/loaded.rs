@@ -115,6 +115,23 @@ impl Loaded {
         self.stretches.insert(before.map_or(seq, |(first, _)| *first), last);
     }
 
+    /// Replaces the edits of the messages before a sequence number, and the reactions to them, with
+    /// tombstones. Returns whether there are such messages.
+    pub(super) fn clear_changes_before(&mut self, first: Seq) -> bool {
+        let earlier = self.all.range(..first).chain(self.detached.range(..first));
+        let ids: Vec<MessageId> = earlier.map(|(_, message)| message.id).collect();
+        let seqs: Vec<Seq> = ids.iter().flat_map(|id| self.seqs_of(*id)).collect();
+        for seq in seqs {
+            if let Some(message) = self.all.get_mut(&seq).or(self.detached.get_mut(&seq))
+                && let Content::Change(change @ (Change::Edit(_) | Change::Reaction(_))) =
+                    &mut message.content
+            {
+                *change = Change::Nothing;
+            }
+        }
+        !ids.is_empty()
+    }
+
     /// Drops the messages before a sequence number.
     pub(super) fn unload(&mut self, first: Seq) {
         self.all = self.all.split_off(&first);

@@ -123,6 +123,13 @@ impl Chat {
         }
     }
 
+    /// Drops the messages that the user may no longer see, and their edits and reactions.
+    pub(crate) fn unload_hidden(&mut self) {
+        if self.messages.clear_changes_before(self.first()) {
+            self.unload(self.first());
+        }
+    }
+
     /// Drops the messages before a sequence number.
     pub(crate) fn unload(&mut self, first: Seq) {
         self.messages.unload(first);

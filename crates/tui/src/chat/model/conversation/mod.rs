@@ -221,7 +221,7 @@ impl Chat {
     /// Drops the messages that retention has removed.
     pub(crate) fn remove_upto(&mut self, me: Option<UserId>, seq: Seq) {
         self.paging.removed_upto = self.paging.removed_upto.max(seq.min(self.last_seq));
-        self.unload(self.first());
+        self.unload_hidden();
         self.set_read(me, self.paging.removed_upto);
     }
 

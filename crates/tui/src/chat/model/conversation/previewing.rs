@@ -42,10 +42,8 @@ impl Chat {
         self.room = Some(Room::new(room, info.last_seq));
         self.pins = Pins::new(answer.pins);
         self.preview = Some(Preview::after_poll(now_ms, false));
-        if self.messages.first_seq().is_some_and(|seq| seq < self.first()) {
-            // The room's history setting or retention hides them now.
-            self.unload(self.first());
-        }
+        // The room's history setting or retention may hide more messages now.
+        self.unload_hidden();
         if info.last_seq > self.last_seq {
             self.last_seq = info.last_seq;
             self.reload_threads();
