@@ -94,6 +94,28 @@ test("the unread count leaves out messages that retention removes", () => {
   assert.equal(room.conversation.unreadFrom, 3n);
 });
 
+test("a direct conversation drops what the server reports as removed", () => {
+  const model = new Model(DEVICE, []);
+  const members = [ALICE, BOB].map((user) => ({ user, name: "", read: 0n }));
+  const describe = (lastSeq, removedUpto) =>
+    model.onFrame({
+      conversations: { conversations: [{ id: 1n, members, lastSeq, removedUpto }] },
+    });
+  describe(0n, 0n);
+  const conversation = model.byId(1n);
+  const request = () => new Promise(() => {});
+  conversation.timeline = new Timeline(conversation, { request, onChange() {} });
+  const messages = messagesOf(
+    [1n, 2n].map((seq) => runOf(seq, BOB, { kind: Kind.TEXT, data: toUtf8(`line ${seq}`) })),
+  );
+  conversation.timeline.replace({ from: 1n, to: 2n, messages });
+  describe(2n, 1n);
+  assert.deepEqual(
+    conversation.timeline.messages.map(({ text }) => text),
+    ["line 2"],
+  );
+});
+
 test("only others' messages are unread, until they are read or deleted", () => {
   const room = new Room();
   const [first, second] = numbered("line", 3).map((text) => room.push(text));

@@ -232,7 +232,7 @@ export class Conversation {
    * @param {Info} info
    * @param {string} me
    */
-  describe({ id, room, members, lastSeq, lastAtMs, title }, me) {
+  describe({ id, room, members, lastSeq, lastAtMs, removedUpto, title }, me) {
     if (this.lastSeq === 0n && room && !room.invitation && !room.isGroup) this.announced = lastSeq;
     const other = members.find(({ user }) => userKey(user) !== me) ?? members.at(0);
     this.id = id;
@@ -248,6 +248,7 @@ export class Conversation {
     this.memberNames = new Map(members.map(({ user, name }) => [userKey(user), name]));
     this.lastSeq = lastSeq;
     this.lastAtMs = Number(lastAtMs);
+    this.onRemoved(removedUpto);
     this.readByOther = room ? 0n : (other?.read ?? 0n);
     const stored = room?.read ?? members.find(({ user }) => userKey(user) === me)?.read ?? 0n;
     if (room) {

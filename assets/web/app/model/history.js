@@ -20,7 +20,10 @@ import { messagesOf } from "./message.js";
 
 /** A read that was refused is repeated after this time. */
 export const RETRY_MS = 1000;
-/** Servers do not report what retention removes, so messages are read again at this interval. */
+/**
+ * Messages are read again at this interval, since servers up to version 0.4.0 do not report what
+ * retention removes from direct conversations.
+ */
 export const RETENTION_CHECK_MS = 5 * 60_000;
 
 /** @param {Run[]} runs Several answers may have the same change. */
