@@ -5,13 +5,15 @@ use super::{History, SOON, Sharded};
 use crate::edits::change;
 use crate::harness::{Raw, ends, texts, wait_until};
 use crate::irc::socket::{Irc, privmsg_texts};
-use rustchat_chat::command::Target;
+use rustchat_chat::command::{RoomAction, RoomSetting, Target};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::shards::RANGE_MESSAGES;
-use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Reply, Request, Search};
+use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Reply, Request, Search, SendRun};
 use std::net::SocketAddr;
 
 /// The servers 1 and 2 share the history, and [`EMPTY`] has none of it.
@@ -302,6 +304,130 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     assert!(ends(&cluster.rustchat(&["user", "export", "alice"]), 0).contains("history was lost"));
     let deleted = cluster.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
     assert!(ends(&deleted, 0).contains("lost messages were not deleted"));
+}
+
+/// A session at [`EMPTY`] that gets warnings.
+fn with_warnings(cluster: &Sharded) -> Raw {
+    let features = ClientFeatures::ROOMS | ClientFeatures::EDITS | ClientFeatures::WARNINGS;
+    let mut raw = Raw::connect_with(cluster.address(EMPTY), DeviceId(rand::random()), features);
+    raw.accepts_all_replies = true;
+    raw
+}
+
+fn next_warning(raw: &mut Raw) -> String {
+    raw.until("a warning", |message| match message {
+        Reply::Warning { text, .. } => Some(text),
+        _ => None,
+    })
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn without_a_holder_only_a_deletion_passes_and_the_sender_is_told() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let history = History::fill(&cluster, 16, 2);
+    let (room, _) = room_at(&cluster, &history, 1);
+    let id = history.messages[&(room, Seq(2))].0;
+    cluster.kill(1);
+    cluster.leader();
+    let mut raw = with_warnings(&cluster);
+    raw.login("alice", PASSWORD);
+    raw.resume(Vec::new());
+    let changes = [
+        (Body::reaction("👍", id), "is rejected"),
+        (Body::edit("better", id), "is rejected"),
+        (Body::deletion(id), "your deletion takes effect"),
+    ];
+    let mut accepted = Vec::new();
+    for ((body, warning), first_number) in changes.into_iter().zip(1..) {
+        let to = Target::Conversation(room);
+        let runs = vec![SendRun { group: 0, first_number, to, bodies: vec![body] }];
+        raw.send(&Request::Send { runs, confirmed: first_number - 1 });
+        assert!(next_warning(&mut raw).contains(warning));
+        let outcome = raw.ack(first_number).outcomes[0].outcome;
+        accepted.push(matches!(outcome, Outcome::Committed { .. }));
+    }
+    assert_eq!(accepted, [false, false, true]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_member_is_told_when_the_edit_of_a_lost_message_is_hidden() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 16, 2);
+    let (room, name) = room_at(&cluster, &history, 1);
+    let change = |raw: &mut Raw, action| {
+        raw.send(&Request::ChangeRoom { request: 1, room, action });
+        raw.until("a change of the room", |message| match message {
+            Reply::RequestRefused { refusal, .. } => panic!("{refusal}"),
+            other => matches!(other, Reply::Done { .. }).then_some(()),
+        });
+    };
+    let setting = RoomSetting::Switch(Switch::SharedHistory, false);
+    change(&mut history.connect(&cluster, 2), RoomAction::Set { setting, version: 0 });
+    let mut bob = with_warnings(&cluster);
+    bob.register("bob", "the password of bob");
+    bob.resume(Vec::new());
+    change(&mut bob, RoomAction::SetRole { user: UserId::default(), role: RoomRole::Member });
+    history.write_to(&cluster, 2, &[room], 1);
+    let seq = history.last_seq(room);
+    let edit = Body::edit("edited", history.messages[&(room, seq)].0);
+    history.send(&cluster, 2, &[(Target::Conversation(room), edit)]);
+    cluster.same_state();
+    cluster.lose_disk(1);
+    cluster.eventually(&["member", "remove", "1", "--yes", "--accept-loss"]);
+    wait_until(SOON, "server 2 takes over", || (cluster.holders(room, 1) == [2]).then_some(()));
+
+    let mut bob = with_warnings(&cluster);
+    bob.login("bob", "the password of bob");
+    bob.resume(vec![(room, seq)]);
+    assert!(next_warning(&mut bob).contains(&format!("an edit in {name} cannot be shown")));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_server_without_history_hides_only_the_changes_of_expired_messages() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 1, 0);
+    let room = history.rooms[0];
+    let to = Target::Conversation(room);
+    history.send(&cluster, 1, &[(to, Body::text("secret ".repeat(2000)))]);
+    history.send(&cluster, 1, &[(to, Body::text("helo"))]);
+    let [old, kept] = [2, 3].map(|seq| history.messages[&(room, Seq(seq))].0);
+    history.send(
+        &cluster,
+        1,
+        &[(to, Body::edit("secret 2", old)), (to, Body::edit("hello", kept))],
+    );
+    cluster.eventually(&["retention", "set", "--room", "r000", "--size", "4KiB", "--yes"]);
+    restart_with_irc(&mut cluster);
+    let alice = cluster.person("alice").known();
+    let page = Fetch {
+        request: 1,
+        conversation: room,
+        from: Seq(3),
+        to: Seq(5),
+        current: true,
+        with_changes: false,
+    };
+    wait_until(SOON, "the long message expires", || {
+        let answer = ask(&mut history.connect(&cluster, EMPTY), &by_id(room, old));
+        (answer == Err(Refusal::NoSuchMessage)).then_some(())
+    });
+    for node_id in cluster.running() {
+        let runs = ask(&mut history.connect(&cluster, node_id), &Request::Fetch(page)).unwrap();
+        let bodies: Vec<Body> = runs.into_iter().flat_map(|run| run.bodies).collect();
+        let expected =
+            [Body::text("helo"), Body::edit("", old).hidden(), Body::edit("hello", kept)];
+        assert_eq!(bodies, expected, "at server {node_id}");
+    }
+    for exported in
+        [alice.command("export", &["#r000"]), cluster.rustchat(&["user", "export", "alice"])]
+    {
+        let text = ends(&exported, 0);
+        assert!(text.contains("hello") && !text.contains("secret"), "{text}");
+    }
+    assert_eq!(search(&mut history.connect(&cluster, EMPTY), "secret"), []);
 }
 
 #[test]
