@@ -373,11 +373,28 @@ class Chat:
                 raise SystemExit("the server ends the connection: " + frame.text)
             if kind != "push":
                 continue
-            for run in frame.runs:
+            for run in self._with_earlier_unread(frame.runs, seen):
+                if count is not None and count <= 0:
+                    return
                 count = self._print_run(run, seen, count)
                 last = run.first_seq + len(run.bodies) - 1
                 entry = self.pb.MarkEntry(conversation=run.conversation, delivered=last, read=last)
                 self.conn.send(mark=self.pb.Mark(marks=[entry]))
+
+    def _with_earlier_unread(self, runs, seen):
+        """The server pushes only the end of a room's backlog, so the rest must be fetched."""
+        for run in runs:
+            conversation = self.conversations.get(run.conversation)
+            if conversation and conversation.HasField("room") and run.conversation not in seen:
+                first = max(conversation.room.read + 1, conversation.room.visible_from)
+                while first < run.first_seq:
+                    seqs = {"from": first, "to": run.first_seq - 1}
+                    self.conn.send(fetch=self.pb.Fetch(
+                        request=1, conversation=run.conversation, **seqs))
+                    page = self._until("history")
+                    yield from page.runs
+                    first = page.to + 1
+            yield run
 
     def _print_run(self, run, seen, count):
         for offset, body in enumerate(run.bodies):

@@ -3,6 +3,7 @@
 
 use crate::harness::{Cluster, Person, ends, noise, program, texts, wait_until};
 use crate::rooms;
+use rustchat_chat::limits;
 use serde_json::{Value, json};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -133,6 +134,13 @@ fn the_client_in_python_lists_rooms_and_joins_one_to_write_there() {
     let printed = read(&python(&["tail", "--count", "1"], ""));
     assert_eq!((&printed["room"], &printed["from"]), (&json!("#ops"), &json!("alice")));
     assert_eq!(printed["text"], "three");
+
+    let backlog = Vec::from_iter((0..limits::ROOM_BACKLOG + 60).map(|n| n.to_string()));
+    alice.send("#ops", &Vec::from_iter(backlog.iter().map(String::as_str)));
+    let first = python(&["tail", "--count", "2"], "");
+    // The mark for "three" may have been cut off by the client's exit.
+    let mut printed = first.lines().map(|line| read(line)["text"].clone());
+    assert_eq!(printed.find(|text| text != "three"), Some(json!("0")));
 }
 
 #[test]

@@ -246,6 +246,25 @@ fn an_output_that_is_full_is_named_once_and_one_that_is_closed_is_no_failure() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_first_tail_prints_more_unread_messages_than_the_server_pushes() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    ["alice", "bob", "carol"].into_iter().for_each(|name| cluster.person(name).register());
+    crate::rooms::create(&cluster, &["ops", "--owner", "alice"]);
+    cluster.done(&["rooms", "join", "ops", "bob", "carol"]);
+    let lines = Vec::from_iter((0..limits::ROOM_BACKLOG + 60).map(|n| n.to_string()));
+    alice.send("#ops", &Vec::from_iter(lines.iter().map(String::as_str)));
+    for (name, options) in [("bob", &[][..]), ("carol", &["--all"])] {
+        // A device that has no positions yet.
+        let reader = cluster.person(name).elsewhere("logger");
+        let printed = reader.tail_with(options).wait_for(lines.len(), SOON);
+        assert_eq!(Vec::from_iter(printed.into_iter().map(|message| message.text)), lines);
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_of_everything_goes_on_where_it_stopped() {
     let cluster = Cluster::start(1);
     cluster.leader();

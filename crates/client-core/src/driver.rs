@@ -155,6 +155,7 @@ impl<E> Driver<E> {
         Self {
             session: Session::new(identity)
                 .starting_at(shared.take_start_positions())
+                .for_screen(shared.recent.is_some())
                 .recording_into(shared.log_entries.clone())
                 .newest_first(options.is_newest_first)
                 .reading_public_rooms(options.reads_public_rooms)

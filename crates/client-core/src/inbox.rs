@@ -83,6 +83,9 @@ pub(super) struct Inbox {
     handled: BTreeMap<ConversationId, Seq>,
     /// Exact positions at which to continue, if given.
     start: Option<StartPositions>,
+    /// The program shows the latest messages, and loads earlier ones on demand. Other programs get
+    /// all unread messages.
+    pub(super) is_for_screen: bool,
     /// The positions are from another generation, so later messages may have been replaced.
     replaced: bool,
     /// Conversations with missing messages.
@@ -112,18 +115,12 @@ impl Inbox {
         self.start.as_ref().is_some_and(|start| !start.complete && !start.at.is_empty())
     }
 
-    /// True if the program shows the latest messages, and loads earlier ones on demand. Other
-    /// programs get all unread messages.
-    pub(super) fn is_for_screen(&self) -> bool {
-        self.start.as_ref().is_some_and(|start| !start.complete)
-    }
-
     /// Returns the inbox for another generation of the cluster. A device with its own positions
     /// continues before the first message that may have been replaced.
     pub(super) fn begin_again(&self) -> Self {
         let Some(start) = self.start.as_ref().filter(|start| start.complete) else {
             let start = self.start.as_ref().map(|_| StartPositions::default());
-            return Self { start, ..Self::default() };
+            return Self { start, is_for_screen: self.is_for_screen, ..Self::default() };
         };
         let mut at = start.at.clone();
         at.extend(self.positions());

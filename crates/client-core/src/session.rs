@@ -197,6 +197,13 @@ impl Session {
         self
     }
 
+    /// For a program that shows the latest messages and loads earlier ones on demand. Call it after
+    /// [`Session::starting_at`].
+    pub(super) const fn for_screen(mut self, is_for_screen: bool) -> Self {
+        self.inbox.is_for_screen = is_for_screen;
+        self
+    }
+
     /// Records the log indices of messages in `entries`.
     pub(super) fn recording_into(mut self, entries: LogEntries) -> Self {
         self.log_entries = entries;

@@ -24,7 +24,7 @@ impl Session {
             Reply::Ready(ready) => self.on_ready(now, ready),
             Reply::Push { runs, index } => {
                 self.index = self.index.max(index);
-                if self.inbox.is_for_screen() {
+                if self.inbox.is_for_screen {
                     self.log_entries.on_push(&runs, index);
                 }
                 let (reports, runs): (Vec<_>, _) =
@@ -203,7 +203,7 @@ impl Session {
         let read = room.read;
         self.marks.learn(id, MarkerPair { delivered: read, read });
         // The server pushes only the last unread messages. The screen loads the others on demand.
-        let unread = if self.inbox.is_for_screen() { room.pushed_from } else { read.next() };
+        let unread = if self.inbox.is_for_screen { room.pushed_from } else { read.next() };
         let mut begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
         if self.is_newest_first {
             begin = StartSeqs { unread: room.pushed_from, new: room.pushed_from, ..begin };
@@ -214,7 +214,7 @@ impl Session {
     /// A read-only server may be too far behind to know that the user has joined. Scripts keep their
     /// position, so that they get no message twice. An interactive client loads the room again.
     fn on_not_member(&mut self, id: ConversationId) {
-        if self.is_read_only && !self.inbox.is_for_screen() {
+        if self.is_read_only && !self.inbox.is_for_screen {
             self.inbox.pause(id);
         } else {
             self.inbox.forget(id);
@@ -231,7 +231,7 @@ impl Session {
 
     fn on_ack(&mut self, now: u64, ack: &Ack) {
         self.index = self.index.max(ack.index);
-        if self.inbox.is_for_screen() {
+        if self.inbox.is_for_screen {
             self.log_entries.on_ack(ack);
         }
         let acked = self.sends.acked();
