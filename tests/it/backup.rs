@@ -155,7 +155,8 @@ fn a_running_cluster_is_backed_up(stores: Stores) {
     // Without a majority, the server cannot know whether it is up to date.
     cluster.kill(1);
     cluster.kill(2);
-    ends(&create(&cluster, &[], &lost), 69);
+    let error = ends(&create(&cluster, &[], &lost), 69);
+    assert!(error.contains("--stale-ok"), "{error}");
     let output = ends(&create(&cluster, &["--stale-ok"], &lost), 0);
     assert!(output.contains("may lack recent messages"), "{output}");
     let head = inspect(&cluster, &lost);
@@ -163,6 +164,26 @@ fn a_running_cluster_is_backed_up(stores: Stores) {
     ends(&rustchat(&cluster, &["backup", "verify"], &lost), 0);
     cluster.kill(3);
     ends(&create(&cluster, &[], &cluster.home().join("three.backup")), 3);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn rotation_keeps_the_last_backup_with_files() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let dir = cluster.home().join("rotated");
+    let create = |options: &[&str]| {
+        let words = ["backup", "create", "--dir", dir.to_str().unwrap(), "--keep", "2"];
+        ends(&cluster.rustchat(&[&words, options].concat()), 0)
+    };
+    let files = || Vec::from_iter(dir.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+    create(&["--compress"]);
+    let full = files().remove(0);
+    let printed = [(); 3].map(|()| create(&["--without-files"]));
+    assert!(full.exists() && files().len() == 3, "{:?}", files());
+    assert!(printed[2].contains("no later backup has files"), "{printed:?}");
+    create(&[]);
+    assert!(!full.exists() && files().len() == 2, "{:?}", files());
 }
 
 /// A fake server whose admin port gives one answer to any request. Returns its address and, later,

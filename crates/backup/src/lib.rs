@@ -62,7 +62,10 @@ pub enum BackupError {
     Store(#[from] StoreError),
     /// Without a majority it is unknown whether the data is current: retry later, or ask for a
     /// stale backup.
-    #[error("no majority answers, so this server may be out of date")]
+    #[error(
+        "no majority answers, so this server may be out of date: start the servers that are down, \
+         or back up this server's data as it is with --stale-ok"
+    )]
     NoQuorum,
     #[error(
         "no holder answers for {} of {SLOTS} slots of the history: see `rustchat status` for the \

@@ -7,7 +7,7 @@ use rustchat_chat::links::Trust;
 use rustchat_chat::push::Team;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_word;
-use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
+use rustchat_chat::rows::{Device, Registration, Room, RoomMember, RoomRole, User, Write};
 use rustchat_chat::state::State;
 use rustchat_chat::users::factor::Factor;
 use rustchat_chat::users::login_policy::{FactorPolicy, LoginPolicy};
@@ -33,6 +33,11 @@ pub fn latest_state(survey: Survey) -> State {
 /// Who has access in a state that is as of the time `at`, and what to check.
 pub fn access(state: &State, at: &str) -> Vec<String> {
     let active = || state.local_users().filter(|user| user.is_active());
+    let registration = match state.meta().registration {
+        Registration::Open => "open to everybody",
+        Registration::Invite => "by invitation",
+        Registration::Closed => "closed",
+    };
     let mut lines = vec![
         format!(
             "warning: accounts, passwords and roles are as of {at}. Users who were disabled or \
@@ -42,6 +47,11 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
         ),
         format!("accounts that can log in: {}", names(active())),
         format!("operators: {}", names(active().filter(|user| user.account.operator))),
+        format!(
+            "warning: rooms, messages and settings are as of {at} too. Rooms that were made \
+             private later are public again, and rooms, messages and files that were deleted \
+             later are back. Registration is {registration}, as it was then"
+        ),
         "before you let users in, repeat the later commands: `rustchat events --kind admin --since \
          30d` lists them, from the servers that still have their disks"
             .to_owned(),
@@ -243,7 +253,7 @@ mod tests {
     use rustchat_chat::name::{RoomName, UserName};
     use rustchat_chat::push::Teams;
     use rustchat_chat::rooms::Switches;
-    use rustchat_chat::rows::{Meta, Registration, UserStatus};
+    use rustchat_chat::rows::{Meta, UserStatus};
     use rustchat_chat::secret::Secret;
     use rustchat_chat::users::factor::TotpSecret;
 
@@ -326,6 +336,15 @@ mod tests {
         ] {
             assert_eq!(of_factor(later.as_ref(), restored.as_ref()).as_deref(), expected);
         }
+    }
+
+    #[test]
+    fn exposure_is_named_without_the_later_state() {
+        let text = access(&cluster(false), "noon").join("\n");
+        for part in ["are public again", "deleted later are back", "Registration is open"] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+        assert!(access(&cluster(true), "noon").join("\n").contains("Registration is closed"));
     }
 
     #[test]

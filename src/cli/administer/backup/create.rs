@@ -67,8 +67,9 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         if is_cut { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
-    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), encoding));
-    let file = args.out.clone().unwrap_or_else(named);
+    let name =
+        rotation::name(&prefix, jiff::Timestamp::now(), encoding, checked.head.without_files);
+    let file = args.out.clone().unwrap_or_else(|| dir.join(name));
     target.persist(&file)?;
     if !args.json {
         let compressed = if encoding.is_compressed { ", compressed" } else { "" };
@@ -93,7 +94,16 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         Some(_) if checked.head.stale => {
             warn("this backup may lack messages that earlier ones have, so none is deleted");
         }
-        Some(keep) => deleted.extend(rotation::prune(&dir, &prefix, &file, keep.get())?),
+        Some(keep) => {
+            let pruned = rotation::prune(&dir, &prefix, &file, keep.get())?;
+            deleted.extend(pruned.deleted);
+            if let Some(spared) = pruned.spared {
+                warn(&format!(
+                    "{} is kept in addition to --keep {keep}, because no later backup has files",
+                    spared.display()
+                ));
+            }
+        }
         None if args.stale_ok => warn("with --stale-ok, this backup may lack recent messages"),
         None => {}
     }

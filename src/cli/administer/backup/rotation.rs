@@ -2,9 +2,12 @@
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
+use rustchat_backup::peek_header;
+use rustchat_cli_core::backup_file;
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::outcome::Failure;
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,6 +17,9 @@ const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
 const COMPRESSED: &str = ".zst";
 /// Ends the name of an encrypted backup.
 const ENCRYPTED: &str = ".age";
+/// Follows the time in the name of an encrypted backup without files, because the rotation cannot
+/// read its header.
+const WITHOUT_FILES: &str = ".without-files";
 /// The base of a temporary file's name while the cluster is unknown.
 pub(super) const UNNAMED: &str = ".rustchat-backup";
 /// A temporary file that was not written for this long belongs to a process that was killed.
@@ -33,31 +39,64 @@ pub(super) fn prefix(name: &str, id: &str) -> String {
     text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
 }
 
-pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
+pub(super) fn name(
+    prefix: &str,
+    now: Timestamp,
+    encoding: Encoding,
+    without_files: bool,
+) -> String {
+    let mark = if without_files && encoding.is_encrypted { WITHOUT_FILES } else { "" };
     let compressed = if encoding.is_compressed { COMPRESSED } else { "" };
     let encrypted = if encoding.is_encrypted { ENCRYPTED } else { "" };
-    format!("{prefix}{}.backup{compressed}{encrypted}", now.strftime(TIME))
+    format!("{prefix}{}{mark}.backup{compressed}{encrypted}", now.strftime(TIME))
 }
 
-/// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back.
-pub(super) fn prune(
-    dir: &Path,
-    prefix: &str,
-    new: &Path,
-    keep: usize,
-) -> Result<Vec<PathBuf>, Failure> {
+/// The result of [`prune`].
+pub(super) struct Pruned {
+    pub deleted: Vec<PathBuf>,
+    /// The last backup with files, if it was due for deletion.
+    pub spared: Option<PathBuf>,
+}
+
+/// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back, and
+/// so does the last backup with files.
+pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result<Pruned, Failure> {
     let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
-    backups.truncate((backups.len() + 1).saturating_sub(keep));
-    delete(backups)
+    let kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
+    let keeps_files = has_files(new) || kept.iter().any(|file| has_files(file));
+    let last_with_files =
+        if keeps_files { None } else { backups.iter().rposition(|file| has_files(file)) };
+    let spared = last_with_files.map(|at| backups.remove(at));
+    Ok(Pruned { deleted: delete(backups)?, spared })
+}
+
+/// Whether a backup was made without `--without-files`. False if it is unreadable.
+fn has_files(backup: &Path) -> bool {
+    let name = backup.file_name().unwrap_or_default().to_string_lossy();
+    if name.ends_with(ENCRYPTED) {
+        return !name.contains(&format!("{WITHOUT_FILES}.backup"));
+    }
+    let header = || {
+        let mut reader = backup_file::open(backup, &[]).ok()?;
+        let mut start = Vec::new();
+        while reader.by_ref().take(1 << 16).read_to_end(&mut start).ok()? > 0 {
+            if let Some(header) = peek_header(&start).ok()? {
+                return Some(header);
+            }
+        }
+        None
+    };
+    header().is_some_and(|header| !header.without_files)
 }
 
 /// The time in the part of a backup's name that follows the prefix.
 fn time_in(rest: &str) -> Option<DateTime> {
     let plain = rest.strip_suffix(ENCRYPTED).unwrap_or(rest);
     let plain = plain.strip_suffix(COMPRESSED).unwrap_or(plain);
-    DateTime::strptime(TIME, plain.strip_suffix(".backup")?).ok()
+    let time = plain.strip_suffix(".backup")?;
+    DateTime::strptime(TIME, time.strip_suffix(WITHOUT_FILES).unwrap_or(time)).ok()
 }
 
 /// The newest backup of a cluster of this name, if it is encrypted. A restore changes the ID.
@@ -108,8 +147,8 @@ mod tests {
             path
         };
         let at = |prefix: &str, second| {
-            let encoding = Encoding { is_compressed: second < 4, is_encrypted: second % 2 == 0 };
-            create(&name(prefix, Timestamp::from_second(second).unwrap(), encoding))
+            let encoding = Encoding { is_compressed: second < 4, is_encrypted: second != 3 };
+            create(&name(prefix, Timestamp::from_second(second).unwrap(), encoding, false))
         };
         let own = prefix("west", "0123456789abcdef");
         let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));
@@ -121,10 +160,28 @@ mod tests {
         let newest = |cluster| newest_if_encrypted(dir.path(), cluster).unwrap();
         assert!(newest("west").unwrap().to_string_lossy().ends_with("04.000Z.backup.age"));
         assert_eq!(newest("we"), None);
-        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest]);
+        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap().deleted, [oldest]);
         assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
-        assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);
+        assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().deleted.len(), 2);
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4);
         assert!(new.exists());
+    }
+
+    #[test]
+    fn the_last_encrypted_backup_with_files_outlasts_those_without() {
+        let dir = tempfile::tempdir().unwrap();
+        let encoding = Encoding { is_compressed: true, is_encrypted: true };
+        let mut files = Vec::new();
+        let mut results = Vec::new();
+        for (second, without_files) in (0..).zip([false, true, true, true, false]) {
+            let now = Timestamp::from_second(second).unwrap();
+            let new = dir.path().join(name("west-", now, encoding, without_files));
+            fs::write(&new, "").unwrap();
+            let Pruned { deleted, spared } = prune(dir.path(), "west-", &new, 2).unwrap();
+            files.push(new);
+            let index = |file: PathBuf| files.iter().position(|it| *it == file).unwrap();
+            results.push((Vec::from_iter(deleted.into_iter().map(index)), spared.map(index)));
+        }
+        assert_eq!(results[2..], [(vec![], Some(0)), (vec![1], Some(0)), (vec![0, 2], None)]);
     }
 }
