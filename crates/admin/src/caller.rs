@@ -95,7 +95,7 @@ impl Caller {
 
     /// The user that runs the calling program, if the kernel reports it. Blocks briefly.
     pub(crate) fn local_user(&self) -> Option<LocalUser> {
-        if !cfg!(target_os = "linux") || rustchat_os::simulation::is_active() {
+        if !IDENTIFIES_LOCAL_USERS || rustchat_os::simulation::is_active() {
             return Some(LocalUser { name: String::new(), is_ours: true });
         }
         let user = (0..TABLE_READS).find_map(|_| self.user())?;
@@ -119,6 +119,10 @@ impl Caller {
         v4.or_else(|| find("/proc/net/tcp6", mapped(peer), mapped(own)))
     }
 }
+
+/// Whether this system tells a server which local user has connected to its admin port. Otherwise
+/// all local users are administrators.
+pub const IDENTIFIES_LOCAL_USERS: bool = cfg!(target_os = "linux");
 
 /// The name of a user in `/etc/passwd`, or its number.
 fn name_of(user: u32) -> String {

@@ -3,6 +3,7 @@
 
 use crate::caller::Operator;
 use crate::hook_calls::{self, Change};
+use crate::open_pages::OpenPages;
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
 use crate::unapplied::naming_unapplied;
@@ -220,15 +221,9 @@ async fn addresses(admin: &AdminServices) -> Result<HookAdded, AdminError> {
 
 async fn revoke(server: &ServerHandle, hook: &str) -> Reply {
     let (user, device) = server.state.read(|r| find(&r.state, hook))?;
-    let was_paging =
-        server.state.read(|r| r.state.open_urgent().any(|it| it.message.device == device));
+    let pages = OpenPages::of(server);
     change(server, user, UserAction::Revoke(vec![device])).await?;
-    let warning = was_paging.then(|| {
-        "its open alerts have stopped paging, although they may still be firing: check them in \
-         the room"
-            .to_owned()
-    });
-    Ok(Answer { warning, ..Answer::done(format!("the hook {hook} is revoked")) })
+    Ok(pages.warn_in(server, Answer::done(format!("the hook {hook} is revoked"))))
 }
 
 async fn layout(

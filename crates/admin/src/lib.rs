@@ -20,6 +20,7 @@ mod http;
 mod links;
 mod metrics;
 mod monitoring;
+mod open_pages;
 mod orders;
 mod peers;
 mod preflight;
@@ -42,6 +43,7 @@ mod verify;
 #[cfg(test)]
 mod tests;
 
+pub use caller::IDENTIFIES_LOCAL_USERS;
 pub use metrics::install_metrics;
 pub use progress::read_answer;
 

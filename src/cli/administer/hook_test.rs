@@ -50,7 +50,12 @@ fn lines(result: &TestResult) -> Vec<String> {
     }
     lines.push(verdict(result));
     let verb = if result.urgent { "page" } else { "notify" };
-    lines.extend(result.unreached.iter().map(|person| format!("cannot {verb}: {person}")));
+    for person in &result.unreached {
+        lines.push(match result.recipients.contains(&person.name) {
+            true => format!("reachable only in an open client: {person}"),
+            false => format!("cannot {verb}: {person}"),
+        });
+    }
     lines.extend(result.warnings.iter().map(|warning| format!("warning: {warning}")));
     lines
 }

@@ -1,6 +1,6 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
-use super::server::prerequisites;
+use super::server::{open_admin_port, prerequisites};
 use crate::page;
 use clap::Subcommand;
 use rustchat_chat::text::{printable, printable_json};
@@ -76,6 +76,7 @@ fn check(effective: &Effective) -> Result<Findings, Failure> {
     let mut warnings = effective.settings.warnings.clone();
     warnings.extend(effective.compare_store()?);
     warnings.extend(prerequisites::keys::check(effective)?);
+    warnings.extend(open_admin_port::warning(effective));
     warnings.extend(data::check(effective)?);
     let push = effective.push();
     if push.is_on

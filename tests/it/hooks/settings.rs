@@ -76,7 +76,9 @@ fn a_dry_run_predicts_what_a_request_with_named_fields_does() {
     assert_eq!(hooked.dry_run_json(firing)["pages"], false);
     assert_eq!(hooked.dry_run_json(resolved)["alerts"][0]["effect"], "resolves");
     hooked.deliver(1, resolved);
-    assert!(hooked.dry_run(&[], firing).contains("would page: alice"));
+    let printed = hooked.dry_run(&[], firing);
+    assert!(printed.contains("would page: alice") && !printed.contains("cannot page"), "{printed}");
+    assert!(printed.contains("reachable only in an open client: alice"), "{printed}");
     assert!(hooked.dry_run(&[], "[OK] x").contains("the field nr is missing"));
     assert!(hooked.warning("[OK] x").contains("the field nr is missing"));
     hooked.set("--no-mention --state-field= --id-field= --title-field=");

@@ -137,3 +137,24 @@ fn an_escalation_pages_and_revoking_its_webhook_tells_the_administrator_and_the_
     // Deleting the message would not withdraw a quote from this notification.
     assert!(push.title().starts_with("UNANSWERED") && !push.text.contains("db1"), "{push:?}");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn every_admin_command_that_stops_a_page_says_so() {
+    for command in [
+        &["user", "disable", "pager"][..],
+        &["user", "delete", "pager", "--yes"],
+        &["user", "revoke", "pager", "--all"],
+        &["rooms", "archive", "ops"],
+        &["rooms", "role", "ops", "pager", "banned"],
+        &["rooms", "delete", "ops", "--yes"],
+    ] {
+        let pager = Pager::start(Stores::Embedded, 1);
+        pager.post("[FIRING] db1 is full");
+        pager.phone.wait_for_text("db1 is full");
+        let run = |words: &[&str]| ends(&pager.cluster.rustchat(words), 0);
+        assert!(!run(&["rooms", "set", "ops", "--topic", "disks"]).contains("stopped paging"));
+        let printed = run(command);
+        assert!(printed.contains("from pager to #ops have stopped"), "{command:?}: {printed}");
+    }
+}

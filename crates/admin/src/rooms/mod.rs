@@ -6,6 +6,7 @@ mod members;
 pub(crate) mod names;
 
 use crate::caller::Operator;
+use crate::open_pages::OpenPages;
 use crate::propose::{commit, current_node, noting_no_change};
 use crate::reply::{AdminError, Reply};
 use axum::Json;
@@ -91,6 +92,7 @@ pub(crate) async fn handle(
 ) -> Reply {
     let server = &current_node(&state).await?.server;
     server.state.require(Feature::Rooms).map_err(|why| AdminError::unavailable(why.to_string()))?;
+    let pages = OpenPages::of(server);
     let text = match &request {
         RoomRequest::Create(request) => create(server, request).await,
         RoomRequest::Set(request) => set_all(server, request).await,
@@ -105,7 +107,7 @@ pub(crate) async fn handle(
         RoomRequest::Join(request) => join(server, request).await,
         RoomRequest::Delete(request) => delete(server, request).await,
     };
-    text.map(Answer::done)
+    Ok(pages.warn_in(server, Answer::done(text?)))
 }
 
 async fn create(server: &ServerHandle, request: &CreateRequest) -> Result<String, AdminError> {

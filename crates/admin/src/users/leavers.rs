@@ -4,6 +4,7 @@ use super::changes::{change_all, named, refused};
 use super::invitations::open;
 use super::lists::title;
 use crate::caller::Operator;
+use crate::open_pages::OpenPages;
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
 use crate::unapplied::naming_unapplied;
@@ -30,12 +31,16 @@ pub(crate) async fn disable(
     let admin = current_node(&state).await?;
     let server = &admin.server;
     let orders = server.state.read(|r| orders(&r.state, &request.users))?;
+    let pages = OpenPages::of(server);
     if !request.dry_run {
         change_all(server, &orders).await?;
     }
     let users: Vec<_> = orders.iter().map(|order| order.user).collect();
     let answer = Answer::of(admin.check_paging(|check| left_behind(check, &users)));
-    Ok(if request.dry_run { answer } else { naming_unapplied(&admin, answer).await })
+    if request.dry_run {
+        return Ok(answer);
+    }
+    Ok(naming_unapplied(&admin, pages.warn_in(server, answer)).await)
 }
 
 fn orders(chat: &Chat, names: &[String]) -> Result<Vec<ChangeUser>, AdminError> {

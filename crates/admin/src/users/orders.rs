@@ -6,6 +6,7 @@ use super::messages;
 use super::remarks::{enrolment_remark, reset_remarks};
 use super::revocation::lineage::{Revoke, revoke};
 use crate::caller::Operator;
+use crate::open_pages::OpenPages;
 use crate::propose::{current_node, noting_no_change};
 use crate::reply::AdminError;
 use crate::unapplied::naming_unapplied;
@@ -37,6 +38,7 @@ pub(crate) async fn handle(
         warning: admin.server.state.read(|r| subscribed.warning(&r.state)),
         ..Answer::done(text)
     };
+    let pages = OpenPages::of(&admin.server);
     let mut left = None;
     let find_left = || admin.check_paging(|check| left_behind(check, &[id]));
     let (action, text) = match request.order {
@@ -66,7 +68,7 @@ pub(crate) async fn handle(
             set_password(&admin, id, password, keep_devices).await?;
             let devices = if keep_devices { "stay logged in" } else { "are logged out" };
             let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
-            let mut answer = done(text);
+            let mut answer = pages.warn_in(&admin.server, done(text));
             for remark in admin.server.state.read(|r| reset_remarks(&r.state, id)) {
                 answer.warn(remark);
             }
@@ -74,11 +76,11 @@ pub(crate) async fn handle(
         }
         Order::Revoke { device, with_descendants } => {
             let order = Revoke { user: id, device: Some(&device), with_descendants };
-            return Ok(revoke(&admin, order).await?.into_response());
+            return Ok(pages.warn_in(&admin.server, revoke(&admin, order).await?).into_response());
         }
         Order::RevokeAll { with_descendants } => {
             let order = Revoke { user: id, device: None, with_descendants };
-            return Ok(revoke(&admin, order).await?.into_response());
+            return Ok(pages.warn_in(&admin.server, revoke(&admin, order).await?).into_response());
         }
         Order::ResetFactor {} => {
             let text = "has no second factor; their password and devices are unchanged";
@@ -100,7 +102,7 @@ pub(crate) async fn handle(
         }
         Order::Erase { after } => {
             let page = messages::erase(&admin, id, after.as_deref(), &caller);
-            return Ok(page.await?.into_response());
+            return Ok(pages.warn_in(&admin.server, page.await?).into_response());
         }
         Order::ExportFile { message, offset } => {
             let part = messages::export_file(&admin, id, &message, offset);
@@ -115,7 +117,7 @@ pub(crate) async fn handle(
     let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
     change(&admin.server, id, order.action.clone()).await?;
     let text = noting_no_change(format!("{name} {text}"), is_unchanged);
-    let mut answer = done(text).with(left);
+    let mut answer = pages.warn_in(&admin.server, done(text).with(left));
     if let Some(remark) = admin.server.state.read(|r| enrolment_remark(&r.state, id, &order.action))
     {
         answer.warn(remark);

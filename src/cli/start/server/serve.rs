@@ -1,5 +1,6 @@
 //! `rustchat serve`: loads the configuration, starts the server, and handles signals while it runs.
 
+use super::open_admin_port;
 use super::prerequisites::{Start, keys};
 use super::reload;
 use super::systemd::Manager;
@@ -102,7 +103,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     if let Err(why) = rustchat_admin::install_metrics() {
         tracing::warn!(why, "cannot set up metrics");
     }
-    for warning in &running.settings.warnings {
+    for warning in running.settings.warnings.iter().chain(&open_admin_port::warning(&running)) {
         tracing::warn!("{warning}");
     }
     let file = running.settings.file.as_ref().map(|file| file.display().to_string());
