@@ -5,9 +5,11 @@ use super::declaration::Declaration;
 use super::sources::{FILE_VARIABLE, Sources};
 use crate::config::chat_settings;
 use crate::config::error::{ConfigError, Given, Origin};
+use crate::config::secrets;
 use crate::config::toml_table::{Source, Table, nearest};
 use crate::config::values::{Kind, flag, names, values, variable};
 use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
@@ -44,6 +46,8 @@ pub(super) struct Layers<'a> {
     base: PathBuf,
     /// Errors in the order in which they were found.
     pub errors: Vec<ConfigError>,
+    /// Warnings about passwords in files that every local user can read.
+    pub exposed: Vec<String>,
 }
 
 impl<'a> Layers<'a> {
@@ -55,10 +59,17 @@ impl<'a> Layers<'a> {
             raw: BTreeMap::new(),
             base: PathBuf::new(),
             errors: Vec::new(),
+            exposed: Vec::new(),
         };
         if let Some(file) = sources.file() {
             layers.base = file.parent().map(Path::to_path_buf).unwrap_or_default();
             layers.file(&file);
+            // Before other sources override them: an unused password is exposed too.
+            for setting in settings.iter().filter(|setting| setting.is_secret) {
+                if let Some(text) = layers.raw.get(setting.key).map(|raw| raw.text.clone()) {
+                    layers.check_exposure(setting.key, &text, &file);
+                }
+            }
         }
         for setting in settings {
             let found = variables(setting).find_map(|name| {
@@ -73,6 +84,18 @@ impl<'a> Layers<'a> {
             layers.set(key, text.clone(), Origin::Flag(flag(key)), 3);
         }
         layers
+    }
+
+    /// Warns if `text`, the value of `key`, has a URL with a login and `file` is world-readable.
+    pub(super) fn check_exposure(&mut self, key: &str, text: &str, file: &Path) {
+        let is_public = file.metadata().is_ok_and(|metadata| metadata.mode() & 0o004 != 0);
+        if is_public && secrets::hidden_in(text) != text {
+            self.exposed.push(format!(
+                "every user of this machine can read the password of {key:?} in {}: let only the \
+                 server's user read that file",
+                file.display()
+            ));
+        }
     }
 
     fn kinds(&self) -> Vec<(&'static str, Kind)> {

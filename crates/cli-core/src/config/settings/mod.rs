@@ -88,7 +88,8 @@ impl Sources {
         let mut layers = Layers::gather(self, DECLARATIONS);
         // An invalid log level is reported before the other invalid values.
         syntax::LOG_LEVEL.read(&mut layers, "log.level");
-        let settings = Settings::read(&mut layers);
+        let mut settings = Settings::read(&mut layers);
+        settings.warnings.append(&mut layers.exposed);
         check_gateways(&mut layers, &settings);
         let mut errors = layers.errors;
         errors.dedup();

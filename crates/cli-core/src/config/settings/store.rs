@@ -42,6 +42,7 @@ fn secret(layers: &mut Layers<'_>, file: &Path, origin: Origin) -> Option<Given<
     let parsed = read.and_then(|bytes| {
         let (text, _, _) = encoding_rs::UTF_8.decode(&bytes);
         let url = text.lines().next().unwrap_or("").trim();
+        layers.check_exposure("store", url, file);
         // Another text may be a bare password.
         StoreUrl::parse(url).map_err(|why| {
             match url.starts_with("mongodb") && url.contains("://") {

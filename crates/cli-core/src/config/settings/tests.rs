@@ -3,6 +3,7 @@
 use super::*;
 use crate::config::StoreUrl;
 use std::io::Write;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use tempfile::NamedTempFile;
 
@@ -166,6 +167,29 @@ fn a_secret_comes_from_a_file_or_a_credential_and_is_never_shown() {
     std::fs::write(secret_file, "postgres://alice:secret@db.example/").unwrap();
     let messages = complaints(&sources(None, &[("RUSTCHAT_STORE_FILE", secret_file)]));
     assert!(messages[0].contains("first line") && !messages[0].contains("secret"), "{messages:?}");
+}
+
+#[test]
+fn a_password_in_a_world_readable_file_gets_a_warning() {
+    let warnings = |text: &str, mode, is_store_file| {
+        let file = file(text);
+        file.as_file().set_permissions(PermissionsExt::from_mode(mode)).unwrap();
+        let sources = match is_store_file {
+            true => sources(None, &[("RUSTCHAT_STORE_FILE", file.path().to_str().unwrap())]),
+            false => sources(Some(&file), &[("RUSTCHAT_HTTPS_PROXY", "off")]),
+        };
+        sources.load().unwrap().warnings
+    };
+    for (text, is_store_file) in [
+        ("https_proxy = 'http://ann:sesame@proxy:3128'", false),
+        ("store = 'mongodb://ann:sesame@db/chat'", false),
+        ("mongodb://ann:sesame@db/chat", true),
+    ] {
+        let found = warnings(text, 0o644, is_store_file);
+        assert!(found.len() == 1 && !found[0].contains("sesame"), "{text}: {found:?}");
+        assert_eq!(warnings(text, 0o640, is_store_file), [""; 0], "{text}");
+        assert_eq!(warnings(&text.replace("ann:sesame@", ""), 0o644, is_store_file), [""; 0]);
+    }
 }
 
 #[test]
