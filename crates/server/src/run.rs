@@ -459,6 +459,7 @@ impl Supervisor {
         tasks: TaskTracker,
     ) -> Running {
         let config = &self.config;
+        integrity::load_verdict(&server, config.local_dir());
         let gateways = Gateways::of(config);
         let (cluster_state_sender, cluster_state) = watch::channel(server.cluster_state());
         let (dismissal_sender, dismissal) = watch::channel(None);

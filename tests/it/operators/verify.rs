@@ -136,6 +136,12 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
     assert!(has_metric(&cluster, 1, "rustchat_state_diverged 0"));
 
     cluster.kill(3);
+    cluster.up(3);
+    wait_until(SOON, "a restart does not clear the finding", || {
+        has_metric(&cluster, 3, "rustchat_state_diverged 1").then_some(())
+    });
+
+    cluster.kill(3);
     let data = cluster.node(3).data.clone();
     std::fs::rename(&data, data.with_extension("diverged")).unwrap();
     cluster.node(3).start(&["--rejoin"]);

@@ -1,8 +1,8 @@
 //! Hashes one server's data for `verify`. The state is hashed while apply is paused at a marked log
 //! entry, so all servers hash the same state, whatever the load. The history is read afterwards.
 
-use super::findings::{Check, Digests, WRITES};
-use super::set_diverged;
+use super::findings::{Digests, WRITES};
+use super::set_verdict;
 use crate::gather::Holder;
 use crate::handle::ServerHandle;
 use crate::history::extent_of;
@@ -205,7 +205,7 @@ pub async fn answer(
             }
         }
         DigestRequest::Verdict { differs } => {
-            set_diverged(server, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
+            set_verdict(server, (!differs.is_empty()).then(|| differs.join(", "))).await;
             Ok(Digests::default())
         }
     }

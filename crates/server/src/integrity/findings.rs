@@ -1,5 +1,6 @@
 //! The results of the checks of this server's data.
 
+use super::verdict::VerdictFile;
 use parking_lot::Mutex;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::shards::Slot;
@@ -16,6 +17,7 @@ pub const WRITES: &str = "applied writes";
 #[derive(Debug, Default)]
 pub(crate) struct Integrity {
     pub(super) findings: Mutex<Findings>,
+    pub(super) verdict: VerdictFile,
     /// Why the last attempt to repair the history has failed, and what to do.
     pub repair_obstacle: Mutex<Option<String>>,
 }

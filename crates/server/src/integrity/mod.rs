@@ -3,6 +3,7 @@
 
 pub mod digest;
 pub(super) mod findings;
+mod verdict;
 
 pub use findings::{Digests, WRITES};
 
@@ -12,8 +13,12 @@ use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_wire::code::EventKind;
 use rustchat_wire::message::{ServerAddress, Status};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -32,6 +37,23 @@ fn set_diverged(server: &ServerHandle, check: Check, parts: Option<String>) {
     if let (None, Some(text)) = (before, text) {
         tracing::error!("{text}");
         server.node.record_event(EventKind::Storage, false, text);
+    }
+}
+
+/// Reports what `rustchat verify` found before this server was restarted.
+pub(super) fn load_verdict(server: &ServerHandle, dir: Option<&Path>) {
+    let file = &server.state.integrity.verdict;
+    set_diverged(server, Check::Verify, dir.and_then(|dir| file.open(dir, server.node.raft_id())));
+}
+
+/// Records the result of `rustchat verify`: the parts in which the data differs, if any.
+async fn set_verdict(server: &ServerHandle, parts: Option<String>) {
+    set_diverged(server, Check::Verify, parts.clone());
+    let integrity = Arc::clone(&server.state.integrity);
+    let raft_id = server.node.raft_id();
+    let saved = spawn_blocking(move || integrity.verdict.save(raft_id, parts)).await;
+    if let Err(error) = saved.map_err(io::Error::other).flatten() {
+        tracing::warn!(%error, "the result of `verify` is not saved: run it again after a restart");
     }
 }
 
