@@ -82,6 +82,7 @@ fn a_public_room_shows_what_joining_would_even_if_archived(stores: Stores) {
 
     finds_at_once(bob, &["cure"], &[]);
     finds_at_once(bob, &["cure", "--public-rooms"], &[CURE]);
+    assert!(ends(&bob.command("search", &["cure"]), 1).contains("add --public-rooms"));
     finds_at_once(bob, &["cure", "--public-rooms", "-in:#inc"], &[]);
     let found = texts(&bob.command("search", &["cure", "in:#inc"])).0;
     assert!(found.ends_with(&format!(" alice → #inc: {CURE}\n")), "{found}");

@@ -13,7 +13,7 @@ use rustchat_cli_core::shared_args::ConnectArgs;
 use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery};
 use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
-use std::io::{self, IsTerminal, Write};
+use std::io::Write;
 
 /// Maximum number of results that a server returns.
 const MAX_LIMIT: i64 = limits::SEARCH_RESULTS as i64;
@@ -100,7 +100,7 @@ async fn search(
             }
             SearchPart::End { .. } if found => return Ok(End::Done),
             SearchPart::End { .. } => {
-                if has_skipped_rooms && io::stderr().is_terminal() {
+                if has_skipped_rooms {
                     warn(NOT_JOINED);
                 }
                 return Ok(End::Degraded);
