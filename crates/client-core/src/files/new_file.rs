@@ -194,7 +194,7 @@ impl NewFile {
     }
 }
 
-/// Removes the position from a JPEG or WebP, and describes the result.
+/// Removes the position from a JPEG, WebP or HEIF image, and describes the result.
 fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     let mut info = FileInfo::new(name, size, [0; 32]);
     file.rewind()?;
@@ -203,7 +203,7 @@ fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     match format {
         Some(ImageType::Jpeg) => position::remove_from_jpeg(file)?,
         Some(ImageType::Webp) => position::remove_from_webp(file)?,
-        _ => {}
+        _ => position::remove_from_heif(file)?,
     }
     if matches!(format, Some(ImageType::Jpeg | ImageType::Png | ImageType::Webp | ImageType::Gif)) {
         file.rewind()?;

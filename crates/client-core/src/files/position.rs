@@ -2,7 +2,7 @@
 //! They are overwritten in place, so offsets and all else stay, such as the orientation.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::os::unix::fs::FileExt;
 
 const APP1: u8 = 0xe1;
@@ -11,6 +11,17 @@ const EXIF_START: &[u8] = b"Exif\0\0";
 const XMP_START: &[u8] = b"http://ns.adobe.com/";
 /// Bytes of a chunk of metadata that are read into memory. No camera writes as many.
 const METADATA_BYTES: u32 = 4 << 20;
+/// The major brands of HEIC, AVIF and other images in the HEIF container.
+const HEIF_BRANDS: [&[u8]; 9] =
+    [b"heic", b"heix", b"heim", b"heis", b"hevc", b"mif1", b"msf1", b"avif", b"avis"];
+/// The headers of EXIF in both byte orders, and the start of XMP. All have the same length.
+const TIFF_HEADERS: [&[u8; 8]; 2] = [b"MM\0*\0\0\0\x08", b"II*\0\x08\0\0\0"];
+const XMP_ROOT: &[u8; 8] = b"<rdf:RDF";
+const XMP_END: &[u8] = b"</rdf:RDF>";
+/// How much of a HEIF file counts as metadata after such a start.
+const HEIF_METADATA_BYTES: u32 = 256 << 10;
+/// Bounds the work for a hostile file. A photo has a few blocks of metadata.
+const HEIF_BLOCKS: usize = 256;
 
 /// Searches all of the file instead of following its segments, because phones append further images
 /// with metadata of their own. Compressed pixels never contain a marker.
@@ -48,6 +59,45 @@ pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
         // Chunks are padded to an even length.
         reader.seek_relative((length % 2).into())
     })
+}
+
+/// Does nothing unless the file is a HEIF image. Searches for the starts of the metadata, which are
+/// too long to occur in compressed pixels by chance.
+pub(super) fn remove_from_heif(file: &File) -> io::Result<()> {
+    let mut reader = BufReader::new(file);
+    let kind = reader.fill_buf()?.get(4..12).and_then(|kind| kind.strip_prefix(b"ftyp"));
+    if !kind.is_some_and(|brand| HEIF_BRANDS.contains(&brand)) {
+        return Ok(());
+    }
+    for _ in 0..HEIF_BLOCKS {
+        let Some(start) = find_metadata(&mut reader)? else { break };
+        let after_start = reader.stream_position()?;
+        reader.seek(SeekFrom::Start(after_start - start.len() as u64))?;
+        let clear = if &start == XMP_ROOT { clear_xmp_root } else { clear_exif };
+        edit(&mut reader, HEIF_METADATA_BYTES, clear)?;
+        reader.seek(SeekFrom::Start(after_start))?;
+    }
+    Ok(())
+}
+
+/// Reads up to and including the next start of EXIF or XMP, and returns that start.
+fn find_metadata(reader: &mut impl BufRead) -> io::Result<Option<[u8; 8]>> {
+    let mut last = 0_u64;
+    for byte in reader.bytes() {
+        last = (last << 8) | u64::from(byte?);
+        let start = last.to_be_bytes();
+        if &start == XMP_ROOT || TIFF_HEADERS.contains(&&start) {
+            return Ok(Some(start));
+        }
+    }
+    Ok(None)
+}
+
+/// Leaves alone what follows the XMP, which may be pixels.
+fn clear_xmp_root(data: &mut [u8]) {
+    if let Some(end) = data.windows(XMP_END.len()).position(|tag| tag == XMP_END) {
+        clear_xmp(&mut data[..end]);
+    }
 }
 
 /// Repeats a step until it meets the end of the file.

@@ -95,6 +95,21 @@ fn a_photo_loses_its_position_and_nothing_else() {
     }
 }
 
+#[test]
+fn a_heif_image_loses_its_position_and_nothing_else() {
+    let file = |brand: &str, is_big_endian, has_position| {
+        let pixels = b"pixels that look like exif:GPSLatitude='52'".to_vec();
+        let xmp = [b"<rdf:RDF>".to_vec(), xmp(has_position), b"</rdf:RDF>".to_vec()].concat();
+        let start = format!("\0\0\0\x0cftyp{brand}").into_bytes();
+        [start, pixels.clone(), exif(is_big_endian, has_position), xmp, pixels].concat()
+    };
+    for (brand, is_big_endian) in [("heic", true), ("avif", false)] {
+        assert_eq!(sent(&file(brand, is_big_endian, true)).1, file(brand, is_big_endian, false));
+    }
+    let video = file("isom", true, true);
+    assert_eq!(sent(&video).1, video);
+}
+
 /// A JPEG of parts as in `tests/shared/jpeg.json`.
 fn jpeg_of(parts: &[String], has_position: bool) -> Vec<u8> {
     let shown = |text: &str, blank: &str| -> String {
