@@ -153,6 +153,9 @@ pub fn signed(asked: ClusterId, challenge: &Challenge, asking: ClusterId) -> Vec
     [HELLO, &asked.0, challenge, &asking.0].concat()
 }
 
+/// The ID of a user or a message contains the 16 bytes of a cluster's ID, so no more fit a frame.
+const IDS_PER_FRAME: usize = limits::EXPORTS_BYTES as usize / 16;
+
 /// Maximum numbers of values in a frame from another cluster.
 const ANSWER_BOUNDS: &[Bound] = &[
     Bound::new(&[2, 4], limits::EXPORTS_PER_FRAME, "number of exports"),
@@ -168,6 +171,10 @@ const ANSWER_BOUNDS: &[Bound] = &[
     Bound::new(&[2, 4, 20, 1, 8, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[2, 4, 20, 3, 4, 1, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[2, 4, 20, 3, 7, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 3, 11, 1], IDS_PER_FRAME, "number of erased messages"),
+    Bound::new(&[2, 4, 3, 12, 1], IDS_PER_FRAME, "number of absent users"),
+    Bound::new(&[2, 4, 20, 3, 11, 1], IDS_PER_FRAME, "number of erased messages"),
+    Bound::new(&[2, 4, 20, 3, 12, 1], IDS_PER_FRAME, "number of absent users"),
     Bound::new(&[15, 1], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[15, 2], limits::LINK_PRESENCE, "number of writers"),
 ];
