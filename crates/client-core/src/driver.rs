@@ -510,6 +510,7 @@ impl<E> Driver<E> {
                 Output::WrongCluster => self.selector.failed(),
                 Output::Restored { backup, began_ms } => {
                     self.shared.device().record_restore(began_ms).map_err(state_failed)?;
+                    self.session.set_last_overdue(self.shared.last_overdue_in_flight());
                     let positions = self.shared.device().positions.clone();
                     self.events.push(ClientEvent::Restored { backup, began_ms, positions });
                 }

@@ -117,6 +117,14 @@ impl SendQueue {
         self.confirm_after.is_some_and(|age| since_ms == 0 || waited > age)
     }
 
+    /// The send number of the last overdue message that has no outcome; 0 if there is none.
+    pub(super) fn last_overdue_in_flight(&self, now_ms: u64) -> u64 {
+        let in_flight = self.outbox.sent_after(0);
+        let overdue =
+            in_flight.filter(|&(_, id, written_ms)| self.is_overdue(id, written_ms, now_ms));
+        overdue.last().map_or(0, |(number, ..)| number)
+    }
+
     /// Holds the overdue messages that were sent but have not reached the cluster. Returns the
     /// first send number that is free again.
     ///

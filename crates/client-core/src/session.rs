@@ -89,6 +89,8 @@ pub struct Session {
     via: Option<Via>,
     /// The cluster was restored or recovered since the device knew it. Cleared once messages flow.
     is_restored: bool,
+    /// See [`Session::set_last_overdue`].
+    last_overdue: u64,
     /// The cluster to remember once messages flow.
     cluster_to_save: Option<ClusterDescription>,
     user: UserId,
@@ -158,6 +160,7 @@ impl Session {
             features: ServerFeatures::empty(),
             via: None,
             is_restored: false,
+            last_overdue: 0,
             cluster_to_save: None,
             user: UserId::default(),
             index: LogIndex::ZERO,
@@ -358,6 +361,12 @@ impl Session {
             self.event(ClientEvent::Queued(as_shown(message)));
         }
         self.pump(now);
+    }
+
+    /// Sets the send number of the last overdue message, in response to [`Output::Restored`]. Such
+    /// a message is not sent again unasked, so another one would get its number.
+    pub(super) const fn set_last_overdue(&mut self, number: u64) {
+        self.last_overdue = number;
     }
 
     /// Removes the messages from send number `first` on. Only valid while [`Output::Settle`] is

@@ -194,6 +194,11 @@ impl ClientShared {
         }
     }
 
+    /// See [`SendQueue::last_overdue_in_flight`].
+    pub(super) fn last_overdue_in_flight(&self) -> u64 {
+        self.queue().last_overdue_in_flight(now_ms())
+    }
+
     /// Adjusts the outbox to the server, which knows `last` send numbers of this device. Waiting
     /// messages get the next numbers before the program learns of the connection.
     pub(super) fn settle(&self, last: u64, session: &mut Session) -> Result<(), ClientError> {

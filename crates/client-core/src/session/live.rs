@@ -141,7 +141,7 @@ impl Session {
         let group = |sends: &[(Group, u64)]| sends.iter().find(|s| s.0 == 0).map_or(0, |s| s.1);
         let last = group(&ready.sends);
         // If no restore explains such a loss, the outbox reports an error.
-        if last < self.sends.acked() && self.is_restored {
+        if last < self.sends.acked().max(self.last_overdue) && self.is_restored {
             self.on_lost_sends();
             return false;
         }
@@ -157,7 +157,7 @@ impl Session {
         true
     }
 
-    /// Handles a restore that has lost acknowledged messages of this device.
+    /// Handles a restore that may have lost messages of this device which will not be sent again.
     fn on_lost_sends(&mut self) {
         if self.was_live {
             let text = "the cluster was restored to an earlier state, without some messages that \

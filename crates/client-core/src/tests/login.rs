@@ -247,6 +247,18 @@ fn in_a_cluster_that_lost_messages_their_numbers_are_not_used_again() {
     }
 }
 
+#[test]
+fn the_number_of_an_overdue_message_is_not_used_again_after_a_restore() {
+    for (last, is_replaced) in [(3, true), (4, false)] {
+        let mut session = of_first_generation(CLUSTER, 3);
+        waits(&mut session, 4);
+        welcomed(&mut session, 2, Vec::new());
+        session.set_last_overdue(4);
+        ready(&mut session, last);
+        assert_eq!(outputs(&mut session).contains(&Output::ReplaceDevice), is_replaced);
+    }
+}
+
 fn numbers_are_not_used_again(known: ClusterId, generation: u64, former: Vec<ClusterId>) {
     let mut session = of_first_generation(known, 5);
     waits(&mut session, 6);
