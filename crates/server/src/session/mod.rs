@@ -547,7 +547,9 @@ impl Session {
     /// Ends the session, because a newer connection of the device has replaced it.
     fn on_replaced(&mut self) {
         let text = "this device has connected again".to_owned();
-        self.end(Reply::GoAway { retry_after_ms: 10_000, text });
+        // The delay keeps two copies of a device from replacing each other all the time.
+        let retry_after_ms = if self.is_overtaken_by_commit() { 0 } else { 10_000 };
+        self.end(Reply::GoAway { retry_after_ms, text });
     }
 
     /// Ends the session, because its user has too many on this server.

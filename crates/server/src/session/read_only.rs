@@ -41,6 +41,15 @@ impl Session {
         }
     }
 
+    /// Whether a login of this device was committed after this read-only session began. That is
+    /// usually an attempt that its own client abandoned, and that has waited for the majority.
+    pub(super) fn is_overtaken_by_commit(&self) -> bool {
+        let Some(own) = self.phase.account().filter(|_| self.is_read_only) else { return false };
+        self.context
+            .state
+            .read(|r| r.state.device(own.device).is_some_and(|it| it.row.epoch > own.epoch))
+    }
+
     /// Ends the session if the state may no longer be read, else schedules the next check.
     pub(super) fn check_read_limit(&mut self, now: Instant) -> Result<(), Outdated> {
         let entry_ms = self.context.state.read(|r| r.state.meta().last_at_ms);

@@ -8,7 +8,7 @@ use crate::placement::Destination;
 use crate::session::{Entrance, Output, Query, QueryResult, Session};
 use bytes::Bytes;
 use rustchat_chat::command::{
-    AccountCommand, AddDevice, ChangeUser, Command, Target, UserAction as Action,
+    AccountCommand, AddDevice, Attach, ChangeUser, Command, Target, UserAction as Action,
 };
 use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Format, LogIndex, LoginId, NodeId, Position, Seq, UserId,
@@ -216,6 +216,27 @@ fn new_and_open_sessions_end_at_the_limit() {
         let greeted = greet(&mut new_session(&server, ALONE), 2, ClientFeatures::READ_ONLY);
         assert_eq!(is_sent_away(&greeted), is_over);
     }
+}
+
+#[test]
+fn a_login_that_has_waited_for_the_majority_does_not_delay_the_next_one() {
+    let delay = |mut session: Session| {
+        session.on_ending(Ending::Replaced);
+        match session.outputs()[..] {
+            [Output::Send(Reply::GoAway { retry_after_ms, .. }), Output::Close] => retry_after_ms,
+            ref outputs => panic!("{outputs:?}"),
+        }
+    };
+    let mut server = talk();
+    assert_eq!(delay(reading(&server, "bob", 2)), 10_000, "another copy of the device reads");
+    let session = reading(&server, "bob", 2);
+    server.append(Command::Attach(Attach {
+        device: DEVICE,
+        token_hash: *blake3::hash(&[2; 32]).as_bytes(),
+        session: LoginId([77; 16]),
+        after: 1,
+    }));
+    assert_eq!(delay(session), 0);
 }
 
 #[test]
