@@ -165,7 +165,12 @@ impl Notice {
                     return Ok(Content::Nothing);
                 }
                 if let Some(message) = state.read(|r| self.newest_in(&r.state, &self.due, run)) {
-                    return Ok(Content::Message(message));
+                    // The marker of a lost message has no text to quote, and no ID to link to.
+                    return Ok(if run.is_lost() {
+                        Content::NoText
+                    } else {
+                        Content::Message(message)
+                    });
                 }
             }
         }
