@@ -15,6 +15,7 @@ mod read_only;
 mod reads;
 mod rooms_cost;
 mod search;
+mod security;
 mod team_log;
 mod timers;
 mod visibility;
