@@ -88,6 +88,8 @@ fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits(release: Release) 
     let bob = east.person("bob");
     alice.send("#ops", &[]);
     bob.register();
+    // The note about it is not shared, so only the room's settings carry this topic.
+    west.done(&["rooms", "set", "ops", "--topic", "deploys on Friday"]);
     wait_until(SOON, "the room is shared", || {
         let shared = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
         shared.status.success().then_some(())
@@ -104,6 +106,7 @@ fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits(release: Release) 
             (export.contains("from east") && export.contains("from west")).then_some(())
         });
     }
+    bob.screen().wait_for(SOON, "deploys on Friday");
 }
 
 /// Commands whose rules are stricter since format 6. Whether they succeed does not matter here.
