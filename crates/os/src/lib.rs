@@ -1,10 +1,12 @@
 //! The services of the operating system besides sockets: [`clock`]s, [`threads`] and their
 //! [`priority`], and [`files`] that are replaced as a whole. A [`simulation`] replaces the first two.
-//! [`background`] work gets a budget of the processor's and the disk's time.
+//! [`background`] work gets a budget of the processor's and the disk's time. [`photos`] removes
+//! the GPS location from files.
 
 pub mod background;
 pub mod clock;
 pub mod files;
+pub mod photos;
 pub mod priority;
 pub mod simulation;
 pub mod task_thread;

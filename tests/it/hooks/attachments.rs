@@ -2,6 +2,9 @@
 
 use super::{Hooked, SOON, request};
 use crate::harness::{Cluster, wait_until};
+use flate2::Compression;
+use flate2::read::ZlibEncoder;
+use std::io::Read;
 
 /// Each request has a boundary of its own, as with curl. The text comes last.
 fn attach(hooked: &Hooked, node_id: u32, text: &str, name: &str, content: &[u8]) {
@@ -65,4 +68,55 @@ fn the_text_arrives_when_its_file_does_not_fit() {
     assert!(raw.starts_with("[file: heap dump, "), "{raw}");
     assert!(large.starts_with("large\n(core, ") && large.contains("at most 1 MiB"), "{large}");
     assert!(full == "full" && note.contains("all files together may have 1 MiB"), "{note}");
+}
+
+/// A PNG, a JPEG, a WebP and a HEIC with a latitude, or as they are stored without it. The PNG's
+/// metadata is compressed, so that the file grows.
+fn photos(has_location: bool) -> [Vec<u8>; 4] {
+    let latitude = if has_location { "52,31N" } else { "      " };
+    let padding = " ".repeat(500);
+    let xmp = format!("<rdf:RDF exif:GPSLatitude='{latitude}'>{padding}</rdf:RDF>").into_bytes();
+    let mut text = [b"tEXtxmp\0", &xmp[..]].concat();
+    if has_location {
+        text = b"zTXtxmp\0\0".to_vec();
+        ZlibEncoder::new(&xmp[..], Compression::default()).read_to_end(&mut text).unwrap();
+    }
+    let length = (text.len() as u32 - 4).to_be_bytes();
+    let checksum = crc32fast::hash(&text).to_be_bytes();
+    let segment = [b"http://ns.adobe.com/xap/1.0/\0", &xmp[..]].concat();
+    [
+        [&b"\x89PNG\r\n\x1a\n"[..], &length, &text, &checksum].concat(),
+        [&b"\xff\xd8\xff\xe1"[..], &(segment.len() as u16 + 2).to_be_bytes(), &segment].concat(),
+        [&b"RIFF\0\0\0\0WEBPXMP "[..], &(xmp.len() as u32).to_le_bytes(), &xmp].concat(),
+        [b"\0\0\0\x0cftypheic", &xmp[..]].concat(),
+    ]
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn photos_lose_their_gps_location_and_other_files_stay_unchanged() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let mut expected = Vec::new();
+    // The second body is more than is kept in memory.
+    for bytes in [1000, 4400 << 10] {
+        let other = [binary(bytes), photos(true).concat()].concat();
+        let mut body = Vec::new();
+        for (index, file) in photos(true).iter().chain([&other]).enumerate() {
+            let head =
+                format!("--b\r\nContent-Disposition: form-data; name=f; filename=\"{index}\"");
+            body.extend([head.as_bytes(), b"\r\n\r\n", file, b"\r\n"].concat());
+        }
+        body.extend(b"--b--\r\n");
+        let answer = request(hooked.address(1), &format!("POST {}", hooked.path), "", &body);
+        assert_eq!(answer.unwrap(), (200, "ok".to_owned()));
+        expected.extend(photos(false).into_iter().chain([other]));
+    }
+    let texts = hooked.texts(1);
+    let mut files = hooked.reader.messages();
+    files.retain(|message| message.text.starts_with("[file: "));
+    assert_eq!(files.len(), expected.len(), "{texts:?}");
+    let alice = hooked.cluster.person("alice");
+    for (file, expected) in files.iter().zip(expected) {
+        assert!(alice.fetch_file(&file.id) == expected, "{}", file.text);
+    }
 }

@@ -2,8 +2,6 @@
 //!
 //! ```text
 //! new_file     what a program wants to send → its copy and its description
-//! position     removes from the copy of a photo where it was taken
-//! png          the same for a PNG, whose metadata may be compressed
 //! spool        the copies of the files that wait
 //! destination  where a file is saved
 //! line         when a part may travel, and its size
@@ -16,8 +14,6 @@ mod destination;
 mod error;
 mod line;
 mod new_file;
-mod png;
-mod position;
 mod spool;
 
 pub(crate) use destination::Destination;

@@ -1,9 +1,8 @@
 //! A file that a program wants to send, and how it becomes a copy with a description.
 
 use super::destination::sha256;
-use super::png::WithoutPosition;
 use super::spool::{Draft, Spool};
-use super::{FileError, blocking, position};
+use super::{FileError, blocking};
 use crate::ClientError;
 use bytes::Bytes;
 use imagesize::ImageType;
@@ -11,6 +10,7 @@ use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_os::photos::{WithoutPosition, remove_position};
 use rustchat_os::threads;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
@@ -199,12 +199,7 @@ fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     let mut info = FileInfo::new(name, size, [0; 32]);
     file.rewind()?;
     let format = imagesize::reader_type(BufReader::new(file)).ok();
-    file.rewind()?;
-    match format {
-        Some(ImageType::Jpeg) => position::remove_from_jpeg(file)?,
-        Some(ImageType::Webp) => position::remove_from_webp(file)?,
-        _ => position::remove_from_heif(file)?,
-    }
+    remove_position(file)?;
     if matches!(format, Some(ImageType::Jpeg | ImageType::Png | ImageType::Webp | ImageType::Gif)) {
         file.rewind()?;
         (info.width, info.height) = dimensions(file).unwrap_or_default();

@@ -8,6 +8,7 @@ mod post;
 mod receipt;
 mod rejection;
 mod request;
+mod section;
 mod shared;
 mod spool;
 mod upload;

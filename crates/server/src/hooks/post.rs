@@ -3,7 +3,7 @@
 
 use super::rejection::Rejection;
 use super::shared::Hooks;
-use super::spool::Spool;
+use super::spool::{Prepared, Spool};
 use super::upload::{File, Outcome, is_posted, upload};
 use crate::files::sha256_of;
 use crate::handle::ServerHandle;
@@ -119,10 +119,15 @@ async fn post_attachment(
     let _turn = hooks.attachments.acquire().await;
     let outcome = match &attachments.spool {
         _ if is_posted(hooks, &command) => Outcome::Posted,
-        Some(spool) => {
-            let info = spool.prepare(file, attachments.token).await.map_err(|_| Rejection::Busy)?;
-            upload(hooks, &command, &File { info, spool, start: file.start }).await?
-        }
+        Some(spool) => match spool.prepare(file, attachments.token).await {
+            Ok(Prepared { info, spool, start }) => {
+                upload(hooks, &command, &File { info, spool: &spool, start }).await?
+            }
+            Err(error) if error.kind() == std::io::ErrorKind::StorageFull => {
+                Outcome::Refused(FileRefusal::NoDiskSpace)
+            }
+            Err(_) => return Err(Rejection::Busy),
+        },
         None => Outcome::Refused(FileRefusal::NoDiskSpace),
     };
     post_file(

@@ -1,11 +1,13 @@
 //! Holds the files of one request until they are uploaded, since an upload begins with a file's
 //! size and hash. Those of a large body are on disk.
 
+use super::section::Section;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use ring::digest::{Context, SHA256};
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::limits::FILE_PART;
+use rustchat_os::photos::{WithoutPosition, remove_position};
 use rustchat_store::disk::Disk;
 use rustchat_webhooks::Attachment;
 use rustchat_webhooks::attachments::media;
@@ -31,11 +33,24 @@ impl Storage for File {
     }
 }
 
-pub(super) struct Spool(Arc<Mutex<dyn Storage>>);
+#[derive(Clone)]
+pub(super) struct Spool {
+    storage: Arc<Mutex<dyn Storage>>,
+    /// `None` if it is in memory.
+    dir: Option<PathBuf>,
+}
+
+/// A file that is ready for its upload.
+pub(super) struct Prepared {
+    pub info: FileInfo,
+    pub spool: Spool,
+    /// The offset in the spool.
+    pub start: u64,
+}
 
 impl Spool {
     pub(super) fn in_memory(contents: Vec<u8>) -> Self {
-        Self(Arc::new(Mutex::new(Cursor::new(contents))))
+        Self { storage: Arc::new(Mutex::new(Cursor::new(contents))), dir: None }
     }
 
     /// The file has no name once it has content, so not even a crash leaves that behind.
@@ -45,7 +60,7 @@ impl Spool {
             let file =
                 File::options().read(true).write(true).create_new(true).mode(0o600).open(&path)?;
             fs::remove_file(path)?;
-            Ok(Self(Arc::new(Mutex::new(file))))
+            Ok(Self { storage: Arc::new(Mutex::new(file)), dir: Some(dir) })
         })
         .await
     }
@@ -64,8 +79,47 @@ impl Spool {
         self.at(offset, move |storage| storage.read_exact(&mut part).map(|()| part.into())).await
     }
 
+    /// Removes the GPS location from a photo and the tokens from a text file.
+    pub(super) async fn prepare(&self, file: &Attachment, token: &str) -> io::Result<Prepared> {
+        let (spool, file) = self.without_position(file.clone()).await?;
+        let info = spool.redact(&file, token).await?;
+        Ok(Prepared { info, spool, start: file.start })
+    }
+
+    /// A PNG that changes is copied to a spool of its own, because it may grow over the next file.
+    async fn without_position(&self, mut file: Attachment) -> io::Result<(Self, Attachment)> {
+        let Attachment { start, size, .. } = file;
+        let needs_copy = self.at(start, move |storage| {
+            remove_position(Section::new(&mut *storage, start, size)?)?;
+            WithoutPosition::changes(Section::new(storage, start, size)?)
+        });
+        if !needs_copy.await? {
+            return Ok((self.clone(), file));
+        }
+        let copy = match self.dir.clone() {
+            Some(dir) => Self::on_disk(dir).await?,
+            None => Self::in_memory(Vec::new()),
+        };
+        let target = Arc::clone(&copy.storage);
+        let copied = self.at(start, move |storage| {
+            let mut source = WithoutPosition::new(storage.take(size));
+            let mut target = target.lock();
+            let mut length = 0;
+            while target.has_space()? {
+                match io::copy(&mut source.by_ref().take(FILE_PART), &mut *target)? {
+                    0 => return Ok(length),
+                    part => length += part,
+                }
+            }
+            Err(io::ErrorKind::StorageFull.into())
+        });
+        file.size = copied.await?;
+        file.start = 0;
+        Ok((copy, file))
+    }
+
     /// Masks the tokens in a text file, which never lengthens it, and describes the result.
-    pub(super) async fn prepare(&self, file: &Attachment, token: &str) -> io::Result<FileInfo> {
+    async fn redact(&self, file: &Attachment, token: &str) -> io::Result<FileInfo> {
         let end = file.start + file.size;
         let beginning = self.read_part(file.start, end).await?;
         let is_text = !media::is_binary(&beginning, "");
@@ -102,7 +156,7 @@ impl Spool {
         offset: u64,
         work: impl FnOnce(&mut dyn Storage) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
-        let storage = Arc::clone(&self.0);
+        let storage = Arc::clone(&self.storage);
         blocking(move || {
             let mut storage = storage.lock();
             storage.seek(SeekFrom::Start(offset))?;

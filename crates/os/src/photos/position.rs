@@ -1,9 +1,7 @@
 //! Removes from a photo where it was taken: the GPS directory of EXIF, and the coordinates in XMP.
 //! They are overwritten in place, so offsets and all else stay, such as the orientation.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
-use std::os::unix::fs::FileExt;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 
 const APP1: u8 = 0xe1;
 const EXIF_START: &[u8] = b"Exif\0\0";
@@ -23,9 +21,22 @@ const HEIF_METADATA_BYTES: u32 = 256 << 10;
 /// Bounds the work for a hostile file. A photo has a few blocks of metadata.
 const HEIF_BLOCKS: usize = 256;
 
+/// Removes the location from a JPEG, WebP or HEIF image. Leaves any other file unchanged.
+pub fn remove_position(mut file: impl Read + Write + Seek) -> io::Result<()> {
+    let mut start = Vec::new();
+    file.rewind()?;
+    Read::by_ref(&mut file).take(12).read_to_end(&mut start)?;
+    file.rewind()?;
+    match start[..] {
+        [0xff, 0xd8, 0xff, ..] => remove_from_jpeg(file),
+        [b'R', b'I', b'F', b'F', .., b'W', b'E', b'B', b'P'] => remove_from_webp(file),
+        _ => remove_from_heif(file),
+    }
+}
+
 /// Searches all of the file instead of following its segments, because phones append further images
 /// with metadata of their own. Compressed pixels never contain a marker.
-pub(super) fn remove_from_jpeg(file: &File) -> io::Result<()> {
+fn remove_from_jpeg(file: impl Read + Write + Seek) -> io::Result<()> {
     let mut reader = BufReader::new(file);
     until_end(|| {
         reader.skip_until(0xff)?;
@@ -45,7 +56,7 @@ pub(super) fn remove_from_jpeg(file: &File) -> io::Result<()> {
     })
 }
 
-pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
+fn remove_from_webp(file: impl Read + Write + Seek) -> io::Result<()> {
     let mut reader = BufReader::new(file);
     reader.seek_relative(12)?;
     until_end(|| {
@@ -63,7 +74,7 @@ pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
 
 /// Does nothing unless the file is a HEIF image. Searches for the starts of the metadata, which are
 /// too long to occur in compressed pixels by chance.
-pub(super) fn remove_from_heif(file: &File) -> io::Result<()> {
+fn remove_from_heif(file: impl Read + Write + Seek) -> io::Result<()> {
     let mut reader = BufReader::new(file);
     let kind = reader.fill_buf()?.get(4..12).and_then(|kind| kind.strip_prefix(b"ftyp"));
     if !kind.is_some_and(|brand| HEIF_BRANDS.contains(&brand)) {
@@ -117,7 +128,7 @@ fn read_array<const N: usize>(reader: &mut impl Read) -> io::Result<[u8; N]> {
 
 /// Edits the next `length` bytes of the file.
 fn edit(
-    reader: &mut BufReader<&File>,
+    reader: &mut BufReader<impl Read + Write + Seek>,
     length: u32,
     clear: impl FnOnce(&mut [u8]),
 ) -> io::Result<()> {
@@ -125,14 +136,15 @@ fn edit(
         return reader.seek_relative(length.into());
     }
     let mut before = Vec::new();
-    reader.by_ref().take(length.into()).read_to_end(&mut before)?;
+    Read::by_ref(reader).take(length.into()).read_to_end(&mut before)?;
     let mut after = before.clone();
     clear(&mut after);
     if after == before {
         return Ok(());
     }
-    let offset = reader.stream_position()? - after.len() as u64;
-    reader.get_ref().write_all_at(&after, offset)
+    // Seeking empties the reader's buffer, so it continues after the written bytes.
+    reader.seek(SeekFrom::Current(-(after.len() as i64)))?;
+    reader.get_mut().write_all(&after)
 }
 
 pub(super) fn clear_exif(data: &mut [u8]) {

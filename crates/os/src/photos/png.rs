@@ -49,7 +49,7 @@ enum Next {
 }
 
 /// Passes on anything but a PNG unchanged.
-pub(super) struct WithoutPosition<R> {
+pub struct WithoutPosition<R> {
     /// Goes out before more of `source`.
     ready: Cursor<Vec<u8>>,
     /// Its limit is the number of bytes that need no check.
@@ -57,16 +57,29 @@ pub(super) struct WithoutPosition<R> {
     next: Next,
     /// Bytes that may still be decompressed.
     budget: u64,
+    has_changed: bool,
 }
 
 impl<R: Read> WithoutPosition<R> {
-    pub(super) fn new(source: R) -> Self {
+    pub fn new(source: R) -> Self {
         Self {
             ready: Cursor::default(),
             source: source.take(0),
             next: Next::Signature,
             budget: METADATA_BYTES,
+            has_changed: false,
         }
+    }
+
+    /// Reads the source, and returns whether the result would differ from it.
+    pub fn changes(source: R) -> io::Result<bool> {
+        let mut reader = Self::new(source);
+        let mut start = Vec::new();
+        reader.by_ref().take(HEADER as u64).read_to_end(&mut start)?;
+        if start == SIGNATURE {
+            io::copy(&mut reader, &mut io::sink())?;
+        }
+        Ok(reader.has_changed)
     }
 
     fn append(&mut self, bytes: u64, to: &mut Vec<u8>) -> io::Result<()> {
@@ -93,10 +106,24 @@ impl<R: Read> WithoutPosition<R> {
         let rest = length.saturating_sub(KEYWORD_BYTES) + CHECKSUM as u64;
         self.source.set_limit(rest);
         let Some(metadata) = Metadata::of(&kind, &chunk[HEADER..]) else { return Ok(chunk) };
+        let checked = self.check(kind, metadata, length, rest, &mut chunk)?;
+        self.has_changed |= checked != chunk;
+        Ok(checked)
+    }
+
+    /// Reads the `rest` of a chunk of metadata, and returns the bytes to send in its place.
+    fn check(
+        &mut self,
+        kind: [u8; 4],
+        metadata: Metadata,
+        length: u64,
+        rest: u64,
+        chunk: &mut Vec<u8>,
+    ) -> io::Result<Vec<u8>> {
         if length > METADATA_BYTES {
             return io::copy(&mut self.source, &mut io::sink()).map(|_| Vec::new());
         }
-        self.append(rest, &mut chunk)?;
+        self.append(rest, chunk)?;
         if self.next == Next::End {
             return Ok(Vec::new());
         }
@@ -104,7 +131,7 @@ impl<R: Read> WithoutPosition<R> {
     }
 
     /// A changed chunk is not compressed again, so that all clients send the same bytes.
-    fn cleared(&mut self, kind: [u8; 4], metadata: Metadata, chunk: Vec<u8>) -> Option<Vec<u8>> {
+    fn cleared(&mut self, kind: [u8; 4], metadata: Metadata, chunk: &[u8]) -> Option<Vec<u8>> {
         let (head, before) = self.unpack(kind, &chunk[HEADER..chunk.len() - CHECKSUM])?;
         let mut content = before.clone();
         match metadata {
@@ -114,7 +141,7 @@ impl<R: Read> WithoutPosition<R> {
             Metadata::Coordinate => return None,
         }
         if content == before {
-            return Some(chunk);
+            return Some(chunk.to_vec());
         }
         let body = [head, content].concat();
         let length = u32::try_from(body.len() - kind.len()).ok()?;
