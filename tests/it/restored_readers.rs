@@ -99,8 +99,10 @@ fn a_logger_waits_for_the_only_server_that_has_the_restored_history() {
 
     let tail = logger.tail_with(&["--all", "--count", "1"]);
     // It says nothing while it waits. This is enough time for a few attempts.
-    std::thread::sleep(Duration::from_secs(3));
-    assert_eq!(tail.messages().len(), 0);
+    watch(Duration::from_secs(3), "the logger prints nothing", || match &tail.messages()[..] {
+        [] => Ok(()),
+        printed => Err(format!("{printed:?}")),
+    });
     cluster.up(1);
     assert_eq!(Vec::from_iter(tail.ended(SOON).into_iter().map(|it| it.text)), ["new"]);
 }
