@@ -131,6 +131,24 @@ pub fn restore(cluster: &mut Cluster, backup: &str) {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn the_sender_to_a_disabled_user_is_warned() {
+    let west = Cluster::setup().named("west").start(1);
+    let east = Cluster::setup().named("east").start(1);
+    west.leader();
+    east.leader();
+    trust(&west, &east);
+    trust(&east, &west);
+    let alice = west.person("alice");
+    east.person("bob").register();
+    east.done(&["user", "disable", "bob"]);
+    alice.send("bob@east", &["are you there?"]);
+    let tail = alice.tail();
+    let warning = wait_until(SOON, "alice is warned", || texts(&tail.messages(), "bob@east").pop());
+    assert!(warning.contains("This account is disabled"), "{warning}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_message_to_a_user_whom_a_restore_has_lost_is_reported() {
     let west = Cluster::setup().named("west").start(1);
     let mut east = Cluster::setup().named("east").start(1);

@@ -99,6 +99,8 @@ pub enum Feature {
     RestoredMembers,
     /// An administrator can replace the pinned key of another cluster.
     LinkRekeying,
+    /// A sender learns that their recipient in another cluster is disabled.
+    DisabledRecipients,
 }
 
 impl Feature {
@@ -118,7 +120,7 @@ impl Feature {
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
             | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
             | SecondFactor | PushKeyRotation | EndedCopies | UnstoredTopics | RestoredMembers
-            | LinkRekeying => 8,
+            | LinkRekeying | DisabledRecipients => 8,
         })
     }
 }

@@ -242,6 +242,9 @@ pub struct Account {
     pub factor_reset_at_ms: Option<u64>,
     /// When an administrator last reset the password and left the devices logged in.
     pub password_reset_at_ms: Option<u64>,
+    /// When the account was disabled. `None` if it is enabled, or was disabled before
+    /// [`crate::feature::Feature::DisabledRecipients`].
+    pub disabled_at_ms: Option<u64>,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.

@@ -167,6 +167,7 @@ impl State {
             first_number: messages.first_number + repeated,
             bodies,
         };
+        self.report_if_disabled(changes, number, messages.to, &run);
         self.append(changes, run);
         Ok(())
     }

@@ -189,7 +189,7 @@ pub enum RoomUpdate {
         /// Empty if the user was deleted.
         name: String,
     },
-    /// Direct messages were not imported. Concerns no room.
+    /// Direct messages were not imported, or their recipient is disabled. Concerns no room.
     TurnedDown(TurnedDown),
     /// From the owner of a room that is no longer shared: messages that were deleted since.
     Erased { messages: Vec<MessageId> },
@@ -198,7 +198,8 @@ pub enum RoomUpdate {
     Absent { users: Vec<UserId> },
 }
 
-/// Identifies [`Messages`] that their recipient's cluster has turned down.
+/// Identifies [`Messages`] that their recipient's cluster has turned down. With
+/// [`Refusal::Disabled`], it has stored them, but their recipient cannot read them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TurnedDown {
     pub to: UserId,

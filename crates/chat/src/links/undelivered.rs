@@ -1,14 +1,22 @@
-//! Direct messages that another cluster turns down. That cluster exports the reason, and the
-//! sender's cluster answers the message with a notice in its conversation.
+//! Direct messages that another cluster turns down, or stores for a disabled user. That cluster
+//! exports the reason, and the sender's cluster answers the message with a notice in its
+//! conversation.
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, MessageId, ONLY_GROUP, UserId};
+use crate::ids::{ConversationId, MessageId, ONLY_GROUP, Seq, UserId};
 use crate::links::imports::Rejected;
 use crate::links::{LinkFeatures, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun};
-use crate::messages::Body;
+use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
+use crate::rows::UserStatus;
 use crate::state::State;
+
+/// The senders to a disabled user are warned once in each such period: a day in UTC.
+const WARNING_PERIOD_MS: u64 = 86_400_000;
+/// The text is stored, so all versions must write the same.
+const DISABLED_NOTICE: &str = "[rustchat] This account is disabled, and cannot read your messages \
+                               unless an administrator enables it.";
 
 impl State {
     /// Tells another cluster that these messages were not imported.
@@ -32,6 +40,41 @@ impl State {
             self.export_update(changes, number, ConversationId::default(), update);
         }
         self.report_if_missing(changes, number, messages.to);
+    }
+
+    /// Tells another cluster that the recipient of a run, which is not yet appended, is disabled.
+    /// Only the first message since then and the first of each later day are reported. Otherwise a
+    /// bot that answers the notice would never stop.
+    pub(crate) fn report_if_disabled(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        to: UserId,
+        run: &Run,
+    ) {
+        let is_understood = self.supports(Feature::DisabledRecipients)
+            && self.links.get(&number).is_some_and(|link| link.knows(LinkFeatures::DISABLED));
+        let Some(account) = self.users.get(&to).map(|user| &user.account) else { return };
+        if !is_understood || account.status != UserStatus::Disabled {
+            return;
+        }
+        let Some(direct) = self.conversations.get(&run.conversation) else { return };
+        let previous_ms = direct.row.last_at_ms;
+        let is_due = direct.row.last_seq == Seq::default()
+            || account.disabled_at_ms >= Some(previous_ms)
+            || previous_ms / WARNING_PERIOD_MS < self.meta.last_at_ms / WARNING_PERIOD_MS;
+        let first_message = run.bodies.iter().position(|body| !self.meta.is_change(body));
+        if let Some(index) = first_message.filter(|_| is_due) {
+            let update = RoomUpdate::TurnedDown(TurnedDown {
+                to,
+                origin: run.origin,
+                device: run.device,
+                first_number: run.first_number + index as u64,
+                count: 1,
+                refusal: Refusal::Disabled,
+            });
+            self.export_update(changes, number, ConversationId::default(), update);
+        }
     }
 
     /// Exports as deleted a user whom another cluster takes for a local one, but who does not
@@ -64,6 +107,15 @@ impl State {
         // A restore may have lost the device or the conversation.
         let sender = self.owner(device).filter(|sender| self.is_local(*sender));
         let Some(id) = sender.and_then(|sender| self.direct(sender, to)) else { return Ok(()) };
+        let message = MessageId { origin, device, group: ONLY_GROUP, number: first_number };
+        if refusal == Refusal::Disabled && self.supports(Feature::DisabledRecipients) {
+            // The message stays unread, and is not counted as refused: it may still be read.
+            let trail = &self.conversations.get(&id).ok_or(Rejected)?.row.trail;
+            if trail.iter().any(|run| self.owner(run.device) == sender) {
+                self.add_notice(changes, id, to, Body::reply(DISABLED_NOTICE, message));
+            }
+            return Ok(());
+        }
         let direct = self.conversations.get_mut(&id).ok_or(Rejected)?;
         let count = take_unread(&mut direct.row.trail, turned_down);
         if count == 0 {
@@ -72,7 +124,6 @@ impl State {
         let link = self.links.get_mut(&number).ok_or(Rejected)?;
         link.refused = link.refused.saturating_add(count);
         link.undelivered_ms = self.meta.last_at_ms;
-        let message = MessageId { origin, device, group: ONLY_GROUP, number: first_number };
         let body = Body::reply(notice(&link.alias, count, refusal), message);
         self.add_notice(changes, id, to, body);
         Ok(())

@@ -210,6 +210,8 @@ impl State {
         match &request.action {
             UserAction::Disable => {
                 user.account.status = UserStatus::Disabled;
+                user.account.disabled_at_ms =
+                    self.supports(Feature::DisabledRecipients).then_some(self.meta.last_at_ms);
                 user.account.password_link = PasswordLink::default();
                 self.log_out(changes, id);
                 // Tokens outlast the logout, but their subscriptions must end.
@@ -217,7 +219,10 @@ impl State {
                 tokens.into_iter().for_each(|token| self.set_subscription(changes, token, None));
                 self.announce_availability(changes, id);
             }
-            UserAction::Enable => user.account.status = UserStatus::Active,
+            UserAction::Enable => {
+                user.account.status = UserStatus::Active;
+                user.account.disabled_at_ms = None;
+            }
             UserAction::Delete => {
                 self.leave_all_rooms(changes, id);
                 self.leave_all_teams(changes, id);

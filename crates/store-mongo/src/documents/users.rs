@@ -38,6 +38,7 @@ document!(Account {
     promoted_at_ms: Sparse,
     factor_reset_at_ms: Sparse,
     password_reset_at_ms: Sparse,
+    disabled_at_ms: Sparse,
 });
 
 document!(PasswordLink {

@@ -131,6 +131,7 @@ conversion!(struct Account = pb::AccountRow {
     promoted_at_ms,
     factor_reset_at_ms,
     password_reset_at_ms,
+    disabled_at_ms,
 });
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,

@@ -363,6 +363,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         promoted_at_ms: some(rng, RngExt::random),
         factor_reset_at_ms: some(rng, RngExt::random),
         password_reset_at_ms: some(rng, RngExt::random),
+        disabled_at_ms: some(rng, RngExt::random),
     };
     rows::User {
         id: user(rng),

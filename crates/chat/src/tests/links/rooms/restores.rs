@@ -209,6 +209,45 @@ fn the_sender_is_told_once_of_a_message_to_a_user_whom_a_restore_has_lost() {
 }
 
 #[test]
+fn the_sender_to_a_disabled_user_is_warned_once_a_day_if_both_clusters_support_it() {
+    let older = Format(7);
+    let current = Format::CURRENT;
+    for formats in [[current, current], [older, current], [current, older]] {
+        let mut west = founded(1, formats[0]);
+        let mut east = founded(2, formats[1]);
+        connect(&mut west, &mut east);
+        let features = LinkFeatures::of(formats[0]);
+        east.apply(vec![Command::SetLinkFeatures { cluster: west.id, features }]);
+        let device = west.own_device(1);
+        let user = east.user(1);
+        let change = |east: &mut Cluster, action| {
+            let version = east.state.user(user).unwrap().account.version;
+            let order = ChangeUser { user, version, action };
+            east.apply(vec![Command::Account(AccountCommand::ChangeUser(order))]);
+        };
+        let mut expect = |east: &mut Cluster, text: &str, warnings: usize| {
+            west.write(device, east, "user1", text);
+            exchange(&mut west, east);
+            let warnings = if formats == [current; 2] { warnings } else { 0 };
+            assert_eq!((east.count(text), west.count("[rustchat]")), (1, warnings), "{text}");
+            assert_eq!(west.count("This account is disabled"), warnings);
+            let link = west.link(east);
+            assert_eq!((link.refused, link.turned_down, link.undelivered_ms), (0, 0, 0));
+        };
+        expect(&mut east, "before", 0);
+        change(&mut east, UserAction::Disable);
+        expect(&mut east, "first", 1);
+        expect(&mut east, "second", 1);
+        east.clock += 86_400_000;
+        expect(&mut east, "next day", 2);
+        change(&mut east, UserAction::Enable);
+        expect(&mut east, "enabled", 2);
+        change(&mut east, UserAction::Disable);
+        expect(&mut east, "disabled again", 3);
+    }
+}
+
+#[test]
 fn a_deleted_user_gets_no_messages_until_a_restore_brings_them_back() {
     let mut west = founded(1, Format::CURRENT);
     let mut east = founded(2, Format::CURRENT);
