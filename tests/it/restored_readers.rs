@@ -1,7 +1,7 @@
 //! After a restore, new messages get the numbers of lost ones. Readers miss none of them.
 
 use crate::harness::{
-    Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts, wait_until,
+    Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts, wait_until, watch,
 };
 use crate::irc::{self, add_token, socket::Irc};
 use crate::links::{back_up, restore, trust};
