@@ -1,4 +1,4 @@
-// Removes from a photo where it was taken, as position.rs and png.rs in crates/os/src/photos do:
+// Removes from a photo where it was taken, as position.rs and png.rs in crates/photos do:
 // the GPS directory of EXIF, the coordinates in XMP, and their copies in the texts of a PNG.
 
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use ring::digest::{Context, SHA256};
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::limits::FILE_PART;
-use rustchat_os::photos::{WithoutPosition, remove_position};
+use rustchat_photos::{WithoutPosition, remove_position};
 use rustchat_store::disk::Disk;
 use rustchat_webhooks::Attachment;
 use rustchat_webhooks::attachments::media;
