@@ -67,9 +67,11 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         if is_cut { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
-    let name =
-        rotation::name(&prefix, jiff::Timestamp::now(), encoding, checked.head.without_files);
-    let file = args.out.clone().unwrap_or_else(|| dir.join(name));
+    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), encoding));
+    let file = args.out.clone().unwrap_or_else(named);
+    if args.out.is_none() && encoding.is_encrypted && checked.head.without_files {
+        rotation::mark_without_files(&file)?;
+    }
     target.persist(&file)?;
     if !args.json {
         let compressed = if encoding.is_compressed { ", compressed" } else { "" };

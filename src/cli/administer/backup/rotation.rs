@@ -17,9 +17,6 @@ const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
 const COMPRESSED: &str = ".zst";
 /// Ends the name of an encrypted backup.
 const ENCRYPTED: &str = ".age";
-/// Follows the time in the name of an encrypted backup without files, because the rotation cannot
-/// read its header.
-const WITHOUT_FILES: &str = ".without-files";
 /// The base of a temporary file's name while the cluster is unknown.
 pub(super) const UNNAMED: &str = ".rustchat-backup";
 /// A temporary file that was not written for this long belongs to a process that was killed.
@@ -39,16 +36,22 @@ pub(super) fn prefix(name: &str, id: &str) -> String {
     text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
 }
 
-pub(super) fn name(
-    prefix: &str,
-    now: Timestamp,
-    encoding: Encoding,
-    without_files: bool,
-) -> String {
-    let mark = if without_files && encoding.is_encrypted { WITHOUT_FILES } else { "" };
+pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
     let compressed = if encoding.is_compressed { COMPRESSED } else { "" };
     let encrypted = if encoding.is_encrypted { ENCRYPTED } else { "" };
-    format!("{prefix}{}{mark}.backup{compressed}{encrypted}", now.strftime(TIME))
+    format!("{prefix}{}.backup{compressed}{encrypted}", now.strftime(TIME))
+}
+
+/// The hidden, empty file that says that an encrypted backup has no files. The rotation cannot read
+/// the header of such a backup.
+fn marker_of(backup: &Path) -> PathBuf {
+    let name = backup.file_name().unwrap_or_default().to_string_lossy();
+    backup.with_file_name(format!(".{name}.without-files"))
+}
+
+pub(super) fn mark_without_files(backup: &Path) -> Result<(), Failure> {
+    let marker = marker_of(backup);
+    fs::write(&marker, "").map_err(|why| failed(&marker, &why))
 }
 
 /// The result of [`prune`].
@@ -69,14 +72,15 @@ pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result
     let last_with_files =
         if keeps_files { None } else { backups.iter().rposition(|file| has_files(file)) };
     let spared = last_with_files.map(|at| backups.remove(at));
-    Ok(Pruned { deleted: delete(backups)?, spared })
+    let deleted = delete(backups)?;
+    delete(deleted.iter().map(|backup| marker_of(backup)).filter(|it| it.exists()).collect())?;
+    Ok(Pruned { deleted, spared })
 }
 
 /// Whether a backup was made without `--without-files`. False if it is unreadable.
 fn has_files(backup: &Path) -> bool {
-    let name = backup.file_name().unwrap_or_default().to_string_lossy();
-    if name.ends_with(ENCRYPTED) {
-        return !name.contains(&format!("{WITHOUT_FILES}.backup"));
+    if backup.to_string_lossy().ends_with(ENCRYPTED) {
+        return !marker_of(backup).exists();
     }
     let header = || {
         let mut reader = backup_file::open(backup, &[]).ok()?;
@@ -95,8 +99,7 @@ fn has_files(backup: &Path) -> bool {
 fn time_in(rest: &str) -> Option<DateTime> {
     let plain = rest.strip_suffix(ENCRYPTED).unwrap_or(rest);
     let plain = plain.strip_suffix(COMPRESSED).unwrap_or(plain);
-    let time = plain.strip_suffix(".backup")?;
-    DateTime::strptime(TIME, time.strip_suffix(WITHOUT_FILES).unwrap_or(time)).ok()
+    DateTime::strptime(TIME, plain.strip_suffix(".backup")?).ok()
 }
 
 /// The newest backup of a cluster of this name, if it is encrypted. A restore changes the ID.
@@ -148,7 +151,7 @@ mod tests {
         };
         let at = |prefix: &str, second| {
             let encoding = Encoding { is_compressed: second < 4, is_encrypted: second != 3 };
-            create(&name(prefix, Timestamp::from_second(second).unwrap(), encoding, false))
+            create(&name(prefix, Timestamp::from_second(second).unwrap(), encoding))
         };
         let own = prefix("west", "0123456789abcdef");
         let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));
@@ -175,13 +178,17 @@ mod tests {
         let mut results = Vec::new();
         for (second, without_files) in (0..).zip([false, true, true, true, false]) {
             let now = Timestamp::from_second(second).unwrap();
-            let new = dir.path().join(name("west-", now, encoding, without_files));
+            let new = dir.path().join(name("west-", now, encoding));
             fs::write(&new, "").unwrap();
+            if without_files {
+                mark_without_files(&new).unwrap();
+            }
             let Pruned { deleted, spared } = prune(dir.path(), "west-", &new, 2).unwrap();
             files.push(new);
             let index = |file: PathBuf| files.iter().position(|it| *it == file).unwrap();
             results.push((Vec::from_iter(deleted.into_iter().map(index)), spared.map(index)));
         }
         assert_eq!(results[2..], [(vec![], Some(0)), (vec![1], Some(0)), (vec![0, 2], None)]);
+        assert_eq!(list(dir.path(), |name| name.starts_with('.')).unwrap(), [marker_of(&files[3])]);
     }
 }
