@@ -43,15 +43,12 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
             "warning: accounts, passwords and roles are as of {at}. Users who were disabled or \
              deleted later can log in, and earlier passwords, revoked devices, tokens and hooks, \
              operator and room roles, and trust in other clusters are valid again. Later second \
-             factors and changes of the login policy are gone"
+             factors and changes of the login policy are gone. Rooms that were made private later \
+             are public again, and rooms, messages and files that were deleted later are back. \
+             Registration is {registration}, as it was then"
         ),
         format!("accounts that can log in: {}", names(active())),
         format!("operators: {}", names(active().filter(|user| user.account.operator))),
-        format!(
-            "warning: rooms, messages and settings are as of {at} too. Rooms that were made \
-             private later are public again, and rooms, messages and files that were deleted \
-             later are back. Registration is {registration}, as it was then"
-        ),
         "before you let users in, repeat the later commands: `rustchat events --kind admin --since \
          30d` lists them, from the servers that still have their disks"
             .to_owned(),
