@@ -250,7 +250,8 @@ impl Session {
             self.send(Reply::Pong(token));
             if matches!(self.phase, Phase::Live(_)) {
                 self.send_features();
-                self.poll_security();
+                // A change of the policy has no event, because it concerns every session.
+                self.send_security();
             }
             return;
         }

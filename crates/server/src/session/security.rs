@@ -16,13 +16,13 @@ use std::collections::BTreeSet;
 /// Devices that a warning names. It counts the others.
 const NAMED: usize = 5;
 
-/// The caller lists the new devices, because that scans all devices of the user.
-fn security_of(state: &State, own: Account, new_devices: Vec<DeviceSummary>) -> Option<Security> {
+fn security_of(state: &State, own: Account) -> Option<Security> {
     let user = state.user(own.user)?;
     let device = &state.device(own.device)?.row;
     let factor = user.account.factor.as_deref();
     let recovery_codes = factor.map_or(0, |factor| factor.recovery_hashes.len());
     let wrong_codes = factor.and_then(|factor| factor.wrong).map_or(0, |wrong| wrong.count);
+    let unseen = state.unseen_devices(device).into_iter().take(limits::NEW_DEVICES_LISTED);
     let is_device_confirmed = state.is_confirmed(device);
     let is_unseen = |at_ms: &u64| Some(*at_ms) > device.access.told_upto_ms;
     // A device that has given a code of the new factor knows that the old one is gone.
@@ -35,16 +35,11 @@ fn security_of(state: &State, own: Account, new_devices: Vec<DeviceSummary>) -> 
         is_device_confirmed,
         min_password_chars: state.meta().login_policy.min_password_chars,
         wrong_codes: if wrong_codes < limits::FREE_CODES { 0 } else { wrong_codes },
-        new_devices,
+        new_devices: unseen.map(DeviceSummary::of).collect(),
         factor_reset_at_ms: factor_reset_at_ms.filter(is_unseen),
         password_reset_at_ms: user.account.password_reset_at_ms.filter(is_unseen),
         has_left_access: false,
     })
-}
-
-fn new_devices(state: &State, own: Account) -> Vec<DeviceSummary> {
-    let unseen = state.device(own.device).map(|device| state.unseen_devices(&device.row));
-    unseen.into_iter().flatten().take(limits::NEW_DEVICES_LISTED).map(DeviceSummary::of).collect()
 }
 
 fn named(devices: &[&DeviceSummary]) -> String {
@@ -60,8 +55,7 @@ fn named(devices: &[&DeviceSummary]) -> String {
 
 impl Session {
     fn security(&self, own: Account) -> Security {
-        let state = &self.context.state;
-        state.read(|r| security_of(&r.state, own, new_devices(&r.state, own))).unwrap_or_default()
+        self.context.state.read(|r| security_of(&r.state, own)).unwrap_or_default()
     }
 
     pub(super) fn on_security(&mut self, own: Account, request: u32) {
@@ -93,27 +87,13 @@ impl Session {
             && (self.knows(ClientFeatures::SECURITY_FEED) || self.knows(ClientFeatures::PRESENCE))
     }
 
-    /// The account of a live session whose client is told of changes.
-    fn security_subscriber(&self) -> Option<Account> {
-        let Phase::Live(live) = &self.phase else { return None };
-        (self.knows(ClientFeatures::SECURITY_FEED) || self.needs_security_warnings())
-            .then_some(live.account)
-    }
-
-    /// Looks for the changes that have no event, such as a new login policy. New devices have one.
-    pub(super) fn poll_security(&mut self) {
-        let Some(own) = self.security_subscriber() else { return };
-        let last = &self.feeds.security;
-        let current =
-            self.context.state.read(|r| security_of(&r.state, own, last.new_devices.clone()));
-        if current.as_ref() != Some(last) {
-            self.send_security();
-        }
-    }
-
     /// Tells an interactive client what has changed since the last call.
     pub(super) fn send_security(&mut self) {
-        let Some(own) = self.security_subscriber() else { return };
+        let Phase::Live(live) = &self.phase else { return };
+        let own = live.account;
+        if !self.knows(ClientFeatures::SECURITY_FEED) && !self.needs_security_warnings() {
+            return;
+        }
         let current = self.security(own);
         let last = std::mem::replace(&mut self.feeds.security, current.clone());
         if self.needs_security_warnings() {
