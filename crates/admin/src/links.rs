@@ -315,8 +315,8 @@ async fn distrust(server: &ServerHandle, who: &str) -> Reply {
     commit(server, &[Command::Distrust { cluster }], is_applied).await.map(|()| Answer::done(text))
 }
 
-/// Pins a key that the administrator gives. The other cluster is not asked for it, because whoever
-/// has stolen the old key may be the one who answers.
+/// Pins a key that the administrator gives. The other cluster is not asked for it, because an
+/// attacker with the old key could answer.
 async fn rekey(server: &ServerHandle, request: &LinkRequest) -> Reply {
     let given = request.fingerprint.as_ref();
     let given =

@@ -36,8 +36,11 @@ impl Servers {
             .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
             .variable("SLOW_FSYNC_HANG_DIR", hung_disks.path().to_str().unwrap())
             .of(3);
-        let limited = ALL.into_iter().filter(|_| plan.is_long());
-        let limits = limited.map(|id| (id, MemoryLimit::new(id, MEMORY_LIMIT))).collect();
+        let limits = if plan.is_long() {
+            ALL.map(|id| (id, MemoryLimit::new(id, MEMORY_LIMIT))).into()
+        } else {
+            BTreeMap::new()
+        };
         let binary = std::env::var_os("RUSTCHAT_TEST_SOAK_BINARY").unwrap_or(PROGRAM.into());
         let binary = std::path::absolute(binary).unwrap();
         let mut servers = Self { cluster, limits, hung_disks, binary };

@@ -58,7 +58,8 @@ pub fn growing(samples: &[Usage]) -> Vec<String> {
             values.sort_unstable();
             values[values.len() / 2]
         };
-        let (before, after) = (median(middle), median(last));
+        let before = median(middle);
+        let after = median(last);
         (after > before + before / 10 + fluctuation).then(|| format!("{name}: {before} to {after}"))
     };
     [

@@ -20,10 +20,11 @@ impl State {
         id: ConversationId,
         number: LinkNumber,
     ) {
-        let link = self.links.get(&number).filter(|_| self.supports(Feature::EndedCopies));
-        let Some(everybody) = link.map(|link| UserId { cluster: link.cluster, number: 0 }) else {
+        if !self.supports(Feature::EndedCopies) {
             return;
-        };
+        }
+        let Some(link) = self.links.get(&number) else { return };
+        let everybody = UserId { cluster: link.cluster, number: 0 };
         if self.change_member(changes, id, everybody, RoomRole::None).is_ok()
             && let Some(room) = self.rooms.get_mut(&id)
         {
@@ -76,8 +77,11 @@ impl State {
         let deletions = run.bodies.iter().filter(|body| body.kind == BodyKind::Deletion);
         let deleted = deletions.filter_map(|body| body.refers_to);
         let deleted: Vec<_> = deleted.filter(|message| message.is_from_device()).collect();
+        if deleted.is_empty() {
+            return;
+        }
         let id = run.conversation;
-        let Some(room) = self.room(id).filter(|_| !deleted.is_empty()) else { return };
+        let Some(room) = self.room(id) else { return };
         let ended = self
             .interrupted_copies(id)
             .filter(|link| !room.row.shared.contains(&link.number) && self.erases_in(link));
@@ -99,8 +103,10 @@ impl State {
         if !self.supports(Feature::EndedCopies) || messages.len() > limits::EXPORT_MESSAGES {
             return Err(Rejected);
         }
-        let copy = self.copy_of(number, original).ok().filter(|_| !messages.is_empty());
-        let Some(id) = copy else { return Ok(()) };
+        if messages.is_empty() {
+            return Ok(());
+        }
+        let Ok(id) = self.copy_of(number, original) else { return Ok(()) };
         let first_seq = self.last_seq(id).ok_or(Rejected)?.next();
         let sender =
             UserId { cluster: self.links.get(&number).ok_or(Rejected)?.cluster, number: 0 };

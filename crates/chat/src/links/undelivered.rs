@@ -64,7 +64,7 @@ impl State {
             || account.disabled_at_ms >= Some(previous_ms)
             || previous_ms / WARNING_PERIOD_MS < self.meta.last_at_ms / WARNING_PERIOD_MS;
         let first_message = run.bodies.iter().position(|body| !self.meta.is_change(body));
-        if let Some(index) = first_message.filter(|_| is_due) {
+        if is_due && let Some(index) = first_message {
             let update = RoomUpdate::TurnedDown(TurnedDown {
                 to,
                 origin: run.origin,

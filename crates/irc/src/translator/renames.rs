@@ -32,8 +32,10 @@ impl Translator {
     /// sender's contacts. A client that was offline during the rename still uses that nick for the
     /// contact.
     pub(super) fn warn_of_reused_nick(&mut self, state: &State, recipient: UserId) {
-        let is_first = state.direct(self.user, recipient).is_none();
-        let Some(owner) = state.user(recipient).filter(|_| is_first) else { return };
+        if state.direct(self.user, recipient).is_some() {
+            return;
+        }
+        let Some(owner) = state.user(recipient) else { return };
         let contacts = || {
             state.conversations_of(self.user).filter_map(|direct| {
                 let other = direct.row.members.iter().find(|member| **member != self.user)?;

@@ -331,8 +331,10 @@ impl Delivery {
         state: &State,
         id: ConversationId,
     ) -> Option<ConversationInfo> {
-        let direct = state.conversation(id).filter(|_| self.positions.contains_key(&id))?;
-        Some(info(state, direct))
+        if !self.positions.contains_key(&id) {
+            return None;
+        }
+        Some(info(state, state.conversation(id)?))
     }
 
     /// Handles new messages. Returns the push if it directly follows the last one, and the user may

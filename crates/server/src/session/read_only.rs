@@ -44,7 +44,10 @@ impl Session {
     /// Whether a login of this device was committed after this read-only session began. That is
     /// usually an attempt that its own client abandoned, and that has waited for the majority.
     pub(super) fn is_overtaken_by_commit(&self) -> bool {
-        let Some(own) = self.phase.account().filter(|_| self.is_read_only) else { return false };
+        if !self.is_read_only {
+            return false;
+        }
+        let Some(own) = self.phase.account() else { return false };
         self.context
             .state
             .read(|r| r.state.device(own.device).is_some_and(|it| it.row.epoch > own.epoch))

@@ -26,7 +26,8 @@ fn security_of(state: &State, own: Account) -> Option<Security> {
     let is_device_confirmed = state.is_confirmed(device);
     let is_unseen = |at_ms: &u64| Some(*at_ms) > device.access.told_upto_ms;
     // A device that has given a code of the new factor knows that the old one is gone.
-    let factor_reset_at_ms = user.account.factor_reset_at_ms.filter(|_| !is_device_confirmed);
+    let factor_reset_at_ms =
+        if is_device_confirmed { None } else { user.account.factor_reset_at_ms };
     Some(Security {
         request: 0,
         is_enrolled: factor.is_some(),

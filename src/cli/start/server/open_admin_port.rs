@@ -9,7 +9,10 @@ pub(crate) fn warning(running: &Effective) -> Option<String> {
 }
 
 fn warning_for(admin: Option<SocketAddr>, identifies_local_users: bool) -> Option<String> {
-    let address = admin.filter(|_| !identifies_local_users)?;
+    if identifies_local_users {
+        return None;
+    }
+    let address = admin?;
     Some(format!(
         "every user of this machine can run admin commands at {address}, because only Linux \
          identifies the caller: on a shared machine, set \"admin\" to \"off\" and use --operator NAME"

@@ -1,4 +1,4 @@
-//! What a session tells its client about the security of its account.
+//! Tests the account security reports that a session sends to its client.
 
 use super::login::{hello, let_in, server, welcomed_after};
 use crate::session::{Output, Session};
