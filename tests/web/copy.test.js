@@ -76,7 +76,7 @@ test("the saved copy", async (t) => {
     await becomes(() => alice.text(".found .text"), "call me");
     await becomes(
       () => alice.text(".banner"),
-      /No server answers\. This is a saved copy from .*\d/,
+      /No server answers\. This is the offline cache from .*\d/,
     );
     await alice.goTo("#ops");
     await becomes(() => alice.messages(), numbered("line", 300).slice(200));
@@ -149,7 +149,7 @@ test("without a server, the switcher knows all users and does not guess", async 
   await alice.installed();
   await cluster.kill(1);
   await alice.page.reload();
-  await becomes(() => alice.text(".banner"), /saved copy/);
+  await becomes(() => alice.text(".banner"), /offline cache/);
 
   await alice.keys("Control-k", ..."uma");
   await becomes(() => alice.text("[aria-selected=true] .name"), /^Uma Iyer/);

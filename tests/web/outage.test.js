@@ -100,8 +100,8 @@ test("a server without a majority wipes the offline cache only of a revoked logi
   cluster.up(3);
   await revoked.page.goto(cluster.url(1));
   await isCached(revoked, []);
-  await becomes(() => fresh.text(".banner"), /cannot verify this device's login.*saved copy/s);
-  await becomes(() => again.text(".banner"), /rejects this device.*saved copy/s);
+  await becomes(() => fresh.text(".banner"), /cannot verify this device's login.*offline cache/s);
+  await becomes(() => again.text(".banner"), /rejects this device.*offline cache/s);
   for (const tab of [again, fresh]) await isCached(tab);
 
   cluster.up(1);

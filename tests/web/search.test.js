@@ -95,7 +95,7 @@ test("whole words, exclusions and hidden bots", async (t) => {
     await alice.installed();
     await cluster.kill(1);
     await alice.page.reload();
-    await becomes(() => alice.text(".banner"), /saved copy/);
+    await becomes(() => alice.text(".banner"), /offline cache/);
     await checkAll();
     assert.match(await alice.text("dialog [role=status]"), /saved in this browser/);
   });

@@ -278,7 +278,7 @@ async function exportCopy({ cluster, alice }) {
   await alice.press("Options of bob");
   await alice.press("Export…");
   await cluster.kill(1);
-  await becomes(() => alice.text(".banner"), /saved copy/);
+  await becomes(() => alice.text(".banner"), /offline cache/);
   await alice.press("Export");
   await becomes(() => alice.text(".export-status strong"), /-incomplete\.md$/);
   const file = cluster.file(`saved/${await alice.text(".export-status strong")}`);

@@ -21,7 +21,7 @@ export function statusLine({ status: { server } }) {
 function trouble({ status: { server, problem }, copy }) {
   const cluster = server?.cluster;
   if (copy?.atMs) {
-    const saved = `This is a saved copy from ${timeInWords(copy.atMs, "date")}.`;
+    const saved = `This is the offline cache from ${timeInWords(copy.atMs, "date")}.`;
     if (!problem) return `No server answers. ${saved}`;
     // A server's texts have no full stop.
     return `${problem.text.replace(/\.?$/, ".")} ${saved} Still connecting…`;

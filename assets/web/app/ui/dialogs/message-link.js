@@ -10,7 +10,7 @@ import { openDialog } from "./dialog.js";
 
 const DAMAGED = "This link is incomplete. Ask its sender to copy all of it.";
 const OFFLINE = "The message opens as soon as a server answers.";
-const UNSAVED = "This message is not in the saved copy. It opens as soon as a server answers.";
+const UNSAVED = "This message is not in the offline cache. It opens as soon as a server answers.";
 const BANNED = "This message seems to be in a room from which you are banned.";
 const UNREADABLE =
   "This message was removed, is from before you joined, or is in a private conversation that you are not in. Ask the sender of the link.";
