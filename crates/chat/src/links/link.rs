@@ -37,8 +37,6 @@ bitflags::bitflags! {
         const ERASED = 128;
         /// See [`Feature::RestoredMembers`].
         const ABSENT = 256;
-        /// See [`Feature::DisabledRecipients`].
-        const DISABLED = 512;
         // The bits of newer versions are kept.
         const _ = !0;
     }
@@ -55,7 +53,6 @@ impl LinkFeatures {
         features.set(Self::ALL_DELETIONS, format.supports(Feature::FullDeletions));
         features.set(Self::ERASED, format.supports(Feature::EndedCopies));
         features.set(Self::ABSENT, format.supports(Feature::RestoredMembers));
-        features.set(Self::DISABLED, format.supports(Feature::DisabledRecipients));
         features
     }
 }

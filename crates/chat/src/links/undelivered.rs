@@ -44,7 +44,7 @@ impl State {
 
     /// Tells another cluster that the recipient of a run, which is not yet appended, is disabled.
     /// Only the first message since then and the first of each later day are reported. Otherwise a
-    /// bot that answers the notice would never stop.
+    /// bot that answers the notice would never stop. An older cluster calls the message undelivered.
     pub(crate) fn report_if_disabled(
         &mut self,
         changes: &mut Changes,
@@ -53,7 +53,7 @@ impl State {
         run: &Run,
     ) {
         let is_understood = self.supports(Feature::DisabledRecipients)
-            && self.links.get(&number).is_some_and(|link| link.knows(LinkFeatures::DISABLED));
+            && self.links.get(&number).is_some_and(|link| link.knows(LinkFeatures::TURNED_DOWN));
         let Some(account) = self.users.get(&to).map(|user| &user.account) else { return };
         if !is_understood || account.status != UserStatus::Disabled {
             return;

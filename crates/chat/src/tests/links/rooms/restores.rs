@@ -209,7 +209,7 @@ fn the_sender_is_told_once_of_a_message_to_a_user_whom_a_restore_has_lost() {
 }
 
 #[test]
-fn the_sender_to_a_disabled_user_is_warned_once_a_day_if_both_clusters_support_it() {
+fn the_sender_to_a_disabled_user_is_warned_once_a_day_unless_that_cluster_is_older() {
     let older = Format(7);
     let current = Format::CURRENT;
     for formats in [[current, current], [older, current], [current, older]] {
@@ -228,11 +228,15 @@ fn the_sender_to_a_disabled_user_is_warned_once_a_day_if_both_clusters_support_i
         let mut expect = |east: &mut Cluster, text: &str, warnings: usize| {
             west.write(device, east, "user1", text);
             exchange(&mut west, east);
-            let warnings = if formats == [current; 2] { warnings } else { 0 };
+            let warnings = if formats[1] == current { warnings } else { 0 };
             assert_eq!((east.count(text), west.count("[rustchat]")), (1, warnings), "{text}");
-            assert_eq!(west.count("This account is disabled"), warnings);
+            // An older cluster takes the report for a rejection.
+            let rejections = if formats[0] == older { warnings } else { 0 };
+            assert_eq!(west.count("Not delivered"), rejections);
+            assert_eq!(west.count("This account is disabled"), warnings - rejections);
             let link = west.link(east);
-            assert_eq!((link.refused, link.turned_down, link.undelivered_ms), (0, 0, 0));
+            assert_eq!((link.refused, link.turned_down), (rejections as u64, 0));
+            assert_eq!(link.undelivered_ms > 0, rejections > 0);
         };
         expect(&mut east, "before", 0);
         change(&mut east, UserAction::Disable);
