@@ -93,7 +93,7 @@ pub(crate) fn export(person: &Person, room: &str) -> String {
 
 /// The ID of the note that has set this topic.
 #[track_caller]
-fn topic_note(person: &Person, room: &str, topic: &str) -> String {
+pub(crate) fn topic_note(person: &Person, room: &str, topic: &str) -> String {
     let exported = export(person, room);
     let line = exported.lines().find(|line| line.contains(&format!("topic {topic}"))).unwrap();
     let note: Value = serde_json::from_str(line).unwrap();
@@ -277,12 +277,12 @@ fn a_deletion_reaches_a_cluster_that_no_longer_shares_the_room_or_its_author_is_
 
     west.done(&["link", "distrust", "east"]);
     let printed = delete(&shared[1].id);
-    assert!(printed.contains("does not reach east"), "{printed}");
+    assert!(printed.contains("may not reach east"), "{printed}");
     let printed = delete(&internal[0].id);
     assert!(!printed.contains("east"), "{printed}");
     let erased = west.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
     let printed = ends(&erased, 0);
-    assert!(printed.contains("east still stores messages"), "{printed}");
+    assert!(printed.contains("may not reach east"), "{printed}");
     has_no_secret(&mut west);
     has_no_secret(&mut east);
 }

@@ -149,7 +149,7 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
 }
 
 /// Links a cluster to the west, and lets a new user of it join `#ops` there.
-fn join(west: &Cluster, guest: &Cluster, name: &str, user: &str) -> Person {
+pub(crate) fn join(west: &Cluster, guest: &Cluster, name: &str, user: &str) -> Person {
     guest.leader();
     west.trusts(guest.address(1), &guest.fingerprint());
     guest.trusts(west.address(1), &west.fingerprint());

@@ -51,6 +51,7 @@ mod lag;
 mod leavers;
 mod library;
 mod links;
+mod links_deletions;
 mod links_hostile;
 mod links_trust;
 mod log_damage;

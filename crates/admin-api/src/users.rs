@@ -413,9 +413,9 @@ pub struct Erased {
     /// Rooms whose cluster has not answered the deletions yet.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub waiting_in: BTreeSet<String>,
-    /// Other clusters that keep deleted messages of rooms that were once shared with them.
+    /// Warnings about what the deletions may leave behind.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub kept_by: BTreeSet<String>,
+    pub remnants: BTreeSet<String>,
     pub incomplete: bool,
     pub next: Option<String>,
 }

@@ -127,6 +127,11 @@ pub(crate) const LINK_ROWS: u64 = 1_000_000;
 /// Ranges of unread messages that a conversation with a user of another cluster remembers, half of
 /// them for each of the two users.
 pub(crate) const UNSEEN_RUNS: usize = 128;
+/// Messages in one request that asks a room's owner whether their deletion reaches all copies. The
+/// request must fit [`FRAME_BEFORE_LOGIN`].
+pub const CHECKED_DELETIONS: usize = 64;
+/// How long a deletion waits for the answers to those requests. After that its author is warned.
+pub const DELETION_CHECK_TIME: Duration = Duration::from_secs(3);
 /// Messages in one export to another cluster.
 pub(crate) const EXPORT_MESSAGES: usize = 512;
 /// Bytes of bodies in one export, unless one body alone is larger.

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::{Command, Import};
-use rustchat_chat::ids::{ClusterId, NodeId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, NodeId, UserId};
 use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
@@ -72,6 +72,17 @@ pub trait LocalCluster: Send + Sync + 'static {
         _range: GuestFileRange,
     ) -> Result<FilePart, String> {
         Ok(FilePart::default())
+    }
+
+    /// Whether a third cluster may keep one of these messages of the other cluster's users if they
+    /// are deleted now; `None` if that cannot be checked now.
+    async fn check_deletions(
+        &self,
+        _link: LinkNumber,
+        _room: ConversationId,
+        _messages: &[MessageId],
+    ) -> Option<bool> {
+        None
     }
 
     /// Waits until this node has applied everything that a majority had at the time of the call;

@@ -151,6 +151,12 @@ pub async fn run(
                 let part = local.guest_file(link.number, range).await;
                 part.map_or_else(|why| busy(&why), LinkAnswer::File)
             }
+            Ok(LinkAsk::CheckDeletions { room, messages }) => {
+                match local.check_deletions(link.number, room, &messages).await {
+                    Some(may_remain) => LinkAnswer::DeletionsChecked { may_remain },
+                    None => busy("the messages cannot be read now"),
+                }
+            }
             Ok(LinkAsk::Relay(user)) => {
                 let find = || local.is_user(user).then_some(());
                 match find_user(find, local.catch_up(), "no user has this ID").await {

@@ -523,6 +523,7 @@ impl Supervisor {
             passwords: Arc::clone(&passwords),
             push: Arc::clone(&pusher),
             downloads,
+            federation: Arc::clone(&federation),
             liveness: self.liveness.subscribe(),
         });
         let queries = Arc::new(Queries {

@@ -105,7 +105,9 @@ pub(crate) async fn handle(
             set_role(server, &room, &request.user, role).await
         }
         RoomRequest::Join(request) => join(server, request).await,
-        RoomRequest::Delete(request) => delete(server, request).await,
+        RoomRequest::Delete(request) => {
+            return Ok(pages.warn_in(server, delete(server, request).await?));
+        }
     };
     Ok(pages.warn_in(server, Answer::done(text?)))
 }

@@ -26,7 +26,7 @@ use rustchat_server::administration::AdminServices;
 use rustchat_server::history::{HistoryError, is_lost};
 use rustchat_wire::files::FileRange;
 use serde_json::json;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -247,13 +247,14 @@ pub(crate) async fn erase(
     let current = server.node.read_barrier().await;
     current.map_err(|_| AdminError::no_majority())?;
     let mut scan = Scan::new(admin, user, after)?;
+    let mut remnants = BTreeSet::new();
     while let Some((conversation, runs)) = scan.read().await? {
         caller.report(scan.progress("deleting messages"));
         let messages = server.state.read(|r| erasable(&r.state, &runs, user, &mut erased));
-        let keepers = admin.history.clusters_that_keep(conversation, &messages).await;
-        erased.kept_by.extend(keepers.map_err(|why| unreadable(&why))?);
+        admin.find_remnants(conversation, &messages, &mut remnants).await;
         erase_batch(server, user, conversation, messages, &mut erased).await?;
     }
+    erased.remnants = remnants.iter().map(ToString::to_string).collect();
     erased.incomplete = scan.is_incomplete;
     erased.next = scan.next_position();
     Ok(Answer::done(format!("messages deleted: {}", erased.deleted)).with(erased))

@@ -15,5 +15,6 @@ mod trust;
 mod undelivered;
 
 pub use chain::chain_hash;
+pub use ended_copies::RoomMessage;
 pub use items::*;
 pub use link::*;

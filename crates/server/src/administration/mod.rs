@@ -6,6 +6,7 @@ pub(crate) mod http;
 mod services;
 mod state;
 
+pub use crate::federation::remnants::Remnant;
 pub use crate::files::FileError;
 pub use crate::presence::Recipients;
 pub use crate::status::backup_job::{BackupJob, JobRecord};

@@ -1,6 +1,8 @@
 //! The parts of a running server that admin commands and metrics use.
 
 use crate::audit::Audit;
+use crate::federation::handle::Federation;
+use crate::federation::remnants::{self, Remnant};
 use crate::files::{self, Downloads, FileError};
 use crate::handle::ServerHandle;
 use crate::history::History;
@@ -13,7 +15,7 @@ use crate::status::backup_job::BackupJob;
 use crate::status::last_backup::LastBackup;
 use crate::status::paging::PagingCheck;
 use crate::status::{self, StatusReporter};
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_net::tls::PublicCertificate;
 use rustchat_report::paging::Gap;
 use rustchat_wire::files::{FilePart, FileRange};
@@ -34,6 +36,7 @@ pub struct AdminServices {
     pub(crate) presence: Presence,
     pub(crate) passwords: Arc<HashQueue>,
     pub(crate) downloads: Downloads,
+    pub(crate) federation: Arc<Federation>,
     pub(crate) liveness: watch::Receiver<Liveness>,
 }
 
@@ -100,6 +103,16 @@ impl AdminServices {
     /// `None` if too many passwords wait.
     pub async fn hash_password(&self, password: String) -> Option<String> {
         self.passwords.hash(Ipv4Addr::LOCALHOST.into(), password).await.ok()
+    }
+
+    /// Adds to `found` what may remain of these messages if they are deleted now.
+    pub async fn find_remnants(
+        &self,
+        conversation: ConversationId,
+        messages: &[MessageId],
+        found: &mut BTreeSet<Remnant>,
+    ) {
+        remnants::find(&self.federation, conversation, messages, found).await;
     }
 
     /// The caller checks who may read the file.

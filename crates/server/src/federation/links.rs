@@ -1,14 +1,14 @@
 //! Gives the links to other clusters access to this server's state, and runs them while it leads.
 
 use super::handle::Federation;
-use super::imported_replies;
+use super::{imported_replies, remnants};
 use crate::listener::Connection;
 use crate::succession::is_copy;
 use crate::{files, presence};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::{AddRemoteUser, Command, Import};
-use rustchat_chat::ids::{ClusterId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
@@ -92,6 +92,15 @@ impl LocalCluster for Federation {
         range: GuestFileRange,
     ) -> Result<FilePart, String> {
         files::of_guest(self, link, range).await.map_err(|error| error.to_string())
+    }
+
+    async fn check_deletions(
+        &self,
+        link: LinkNumber,
+        room: ConversationId,
+        messages: &[MessageId],
+    ) -> Option<bool> {
+        remnants::check_for_guest(self, link, room, messages).await
     }
 
     async fn catch_up(&self) -> bool {

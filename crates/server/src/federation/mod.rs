@@ -5,4 +5,5 @@ pub(super) mod handle;
 mod imported_replies;
 pub(super) mod links;
 pub(super) mod relay;
+pub(super) mod remnants;
 pub(super) mod status;

@@ -7,7 +7,7 @@ use super::values::first_run;
 use super::{History, HistoryError, Locator};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::links::{Export, LinkNumber, RoomExport, RoomUpdate, chain_hash};
+use rustchat_chat::links::{Export, LinkNumber, RoomExport, RoomMessage, RoomUpdate, chain_hash};
 use rustchat_chat::messages::visibility::{Subject, Visibility};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_wire::stored;
@@ -93,39 +93,41 @@ impl History {
         Ok(exported)
     }
 
-    /// The aliases of the clusters that keep one of these messages of a room if it is deleted now,
-    /// because the room's sharing with them has ended or was interrupted.
-    ///
-    /// # Errors
-    /// The store cannot be read.
-    pub async fn clusters_that_keep(
+    /// The aliases of the clusters that may keep one of these messages of a room if it is deleted
+    /// now.
+    pub(crate) async fn clusters_that_keep(
         &self,
         room: ConversationId,
         messages: &[MessageId],
     ) -> Result<Vec<String>, HistoryError> {
         let links: Vec<_> = self.state.read(|r| {
-            r.state.interrupted_copies(room).map(|link| (link.number, link.alias.clone())).collect()
+            r.state.clusters_with_copy(room).map(|link| (link.number, link.alias.clone())).collect()
         });
         let mut locator = Locator::default();
         let mut aliases = Vec::new();
         for (link, alias) in links {
-            for &message in messages {
-                let found = locator.find_here(&*self.store, message).await?;
-                let Some(seq) = found.filter(|it| it.conversation == room).map(|it| it.seq) else {
-                    continue;
-                };
-                let runs = self.exported_with(link, room, seq).await?;
-                let Some(run) = runs.iter().find(|run| run.seqs.contains(seq)) else { continue };
-                if self
-                    .state
-                    .read(|r| r.state.misses_deletion(link, room, (seq, message), run.is_relayed))
-                {
+            for &id in messages {
+                let found = locator.find_here(&*self.store, id).await?;
+                let Some(found) = found.filter(|it| it.conversation == room) else { continue };
+                let message = RoomMessage { room, seq: found.seq, id, at_ms: found.at_ms };
+                if self.may_keep(link, message).await? {
                     aliases.push(alias);
                     break;
                 }
             }
         }
         Ok(aliases)
+    }
+
+    async fn may_keep(&self, link: LinkNumber, message: RoomMessage) -> Result<bool, HistoryError> {
+        let may_miss =
+            |is_relayed| self.state.read(|r| r.state.may_miss_deletion(link, message, is_relayed));
+        // Most deletions arrive even if the message was not relayed, so no export is read.
+        if !may_miss(false) {
+            return Ok(false);
+        }
+        let runs = self.exported_with(link, message.room, message.seq).await?;
+        Ok(runs.iter().any(|run| run.seqs.contains(message.seq) && may_miss(run.is_relayed)))
     }
 
     /// Returns whether anything was hidden.

@@ -13,6 +13,7 @@ const CACHE_BYTES: usize = 1 << 20;
 pub(crate) struct Located {
     pub conversation: ConversationId,
     pub seq: Seq,
+    pub at_ms: u64,
     pub body: Body,
 }
 
@@ -76,6 +77,11 @@ impl Locator {
         let body = run.bodies.get(usize::try_from(offset).ok()?)?;
         let conversation = run.conversation;
         let seq = run.first_seq + offset;
-        (run.id(offset) == id).then(|| Located { conversation, seq, body: body.clone() })
+        (run.id(offset) == id).then(|| Located {
+            conversation,
+            seq,
+            at_ms: run.at_ms,
+            body: body.clone(),
+        })
     }
 }

@@ -1,13 +1,15 @@
 //! Finds the edits, deletions and reactions that would have no effect, before they are submitted.
 //! Apply cannot: it knows who sent a message, but not where, nor whether it was deleted.
 
+use crate::federation::handle::Federation;
+use crate::federation::remnants::{self, Remnant};
 use crate::history::{History, HistoryError, Locator};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::state::State;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An edit, a deletion or a reaction that a client has sent, or a reply that needs its thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,8 +64,8 @@ pub(crate) struct Checked {
     pub edited: Vec<(u64, Option<Body>)>,
     /// The thread of a reply could not be read, so its followers may not be notified.
     pub has_unplaced_reply: bool,
-    /// The aliases of other clusters that keep a message although it is deleted.
-    pub kept_by: BTreeSet<String>,
+    /// What the deletions may leave behind.
+    pub remnants: BTreeSet<Remnant>,
 }
 
 /// The message that must be looked up before this body is submitted.
@@ -107,29 +109,27 @@ pub(crate) async fn futile(
     Ok(checked)
 }
 
-/// See [`Checked::kept_by`]. A copy that cannot be looked up counts as one that stays.
-pub(crate) async fn kept_by(
-    history: &History,
-    state: &StateReader,
+/// Finds what the deletions among these changes may leave behind, except for the `futile` ones.
+pub(crate) async fn remnants_of(
+    federation: &Federation,
     user: UserId,
     changes: &[Change],
-) -> BTreeSet<String> {
-    let mut aliases = BTreeSet::new();
+    futile: &[Change],
+) -> BTreeSet<Remnant> {
+    let mut by_conversation: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for change in changes.iter().filter(|change| change.kind == BodyKind::Deletion) {
         if let Target::Conversation(id) = change.to
-            && state.read(|r| r.state.visibility(user, id).is_ok())
+            && futile.binary_search_by_key(&change.number, |it| it.number).is_err()
+            && federation.server.state.read(|r| r.state.visibility(user, id).is_ok())
         {
-            let all = |_| {
-                state.read(|r| {
-                    r.state.interrupted_copies(id).map(|link| link.alias.clone()).collect()
-                })
-            };
-            aliases.extend(
-                history.clusters_that_keep(id, &[change.message]).await.unwrap_or_else(all),
-            );
+            by_conversation.entry(id).or_default().push(change.message);
         }
     }
-    aliases
+    let mut found = BTreeSet::new();
+    for (id, messages) in by_conversation {
+        remnants::find(federation, id, &messages, &mut found).await;
+    }
+    found
 }
 
 async fn has_effect(

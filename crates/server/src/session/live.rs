@@ -480,8 +480,8 @@ impl Session {
                 if checked.has_unplaced_reply {
                     self.warn_of_unplaced_reply();
                 }
-                for cluster in &checked.kept_by {
-                    self.warn_of_kept_copy(cluster);
+                for remnant in &checked.remnants {
+                    self.warn_of_remnant(remnant);
                 }
             }
             Err(Failure::NoQuorum) => {

@@ -1,6 +1,6 @@
 //! Answers the queries of sessions: password checks, quorum reads and pages of history.
 
-use super::futile::{Change, Checked, futile};
+use super::futile::{Change, Checked, futile, remnants_of};
 use super::outcomes::outcomes;
 use super::threads;
 use super::{Failure, PasswordChange, Query, QueryResult, Verified};
@@ -220,8 +220,8 @@ async fn surely_futile(
         true => threads::place(history, state, user, changes).await,
         false => Checked::default(),
     };
-    let kept_by = super::futile::kept_by(history, state, user, changes).await;
-    Ok(Checked { futile: confirmed.futile, unverified, kept_by, ..placed })
+    let remnants = remnants_of(&queries.federation, user, changes, &confirmed.futile).await;
+    Ok(Checked { futile: confirmed.futile, unverified, remnants, ..placed })
 }
 
 /// The result of a client's request for history.

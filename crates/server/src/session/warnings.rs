@@ -2,6 +2,7 @@
 
 use super::Session;
 use super::futile::Change;
+use crate::federation::remnants::Remnant;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -51,13 +52,9 @@ impl Session {
         }
     }
 
-    pub(super) fn warn_of_kept_copy(&mut self, cluster: &str) {
+    pub(super) fn warn_of_remnant(&mut self, remnant: &Remnant) {
         if self.knows(ClientFeatures::WARNINGS) {
-            let text = format!(
-                "your deletion does not reach {cluster}, which got the message while the room was \
-                 shared with it and still stores it: if it contains a secret, change that secret"
-            );
-            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text: remnant.to_string() });
         }
     }
 

@@ -10,7 +10,7 @@ use crate::convert::with::{bits, fixed_or_zero, known};
 use crate::convert::{self, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, NodeId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::links::{ChainHash, Export, LinkFeatures};
 
@@ -37,6 +37,9 @@ pub enum LinkAsk {
     File(FileRange),
     /// The same for a message that has another ID in the asking cluster.
     GuestFile(GuestFileRange),
+    /// Asks a room's owner whether a third cluster may keep one of these messages of the asking
+    /// cluster's users if they are deleted now.
+    CheckDeletions { room: ConversationId, messages: Vec<MessageId> },
 }
 
 /// Identifies the asking cluster.
@@ -94,6 +97,8 @@ pub enum LinkAnswer {
     Presence(LinkPresence),
     /// Answer to [`LinkAsk::File`] and [`LinkAsk::GuestFile`].
     File(FilePart),
+    /// Answer to [`LinkAsk::CheckDeletions`].
+    DeletionsChecked { may_remain: bool },
     /// Refuses any request.
     Refused(LinkRefused),
 }
@@ -156,7 +161,11 @@ pub fn signed(asked: ClusterId, challenge: &Challenge, asking: ClusterId) -> Vec
 /// The ID of a user or a message contains the 16 bytes of a cluster's ID, so no more fit a frame.
 const IDS_PER_FRAME: usize = limits::EXPORTS_BYTES as usize / 16;
 
-/// Maximum numbers of values in a frame from another cluster.
+/// Maximum numbers of values in a request from another cluster.
+const ASK_BOUNDS: &[Bound] =
+    &[Bound::new(&[7, 2], limits::CHECKED_DELETIONS, "number of deletions")];
+
+/// Maximum numbers of values in an answer from another cluster.
 const ANSWER_BOUNDS: &[Bound] = &[
     Bound::new(&[2, 4], limits::EXPORTS_PER_FRAME, "number of exports"),
     Bound::new(&[2, 4, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
@@ -185,6 +194,7 @@ pub fn encode_ask(ask: &LinkAsk) -> Bytes {
 
 /// Decodes a request. One of a newer protocol is [`WireError::Unknown`].
 pub fn decode_ask(payload: Bytes) -> Result<LinkAsk, WireError> {
+    value_limits::check(&payload, ASK_BOUNDS)?;
     convert::decode::<pb::LinkAsk, _>(payload)
 }
 
@@ -208,6 +218,7 @@ conversion!(enum LinkAsk = pb::link_ask::Ask {
     Presence {} = Presence(pb::AskPresence),
     File(range: _) = File,
     GuestFile(range: _) = GuestFile,
+    CheckDeletions { room: _, messages: _ } = CheckDeletions(pb::CheckDeletions),
 });
 conversion!(struct LinkHello = pb::LinkHello {
     min_version as min,
@@ -235,6 +246,7 @@ conversion!(enum LinkAnswer = pb::link_answer::Answer {
     Relayed {} = Relayed(pb::Relayed),
     Presence(presence: _) = Presence,
     File(part: _) = File,
+    DeletionsChecked { may_remain } = DeletionsChecked(pb::DeletionsChecked),
     Refused(refused: _) = Refused,
 });
 conversion!(struct Exports = pb::Exports {

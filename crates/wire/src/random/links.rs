@@ -1,14 +1,17 @@
 //! Random messages between clusters.
 
 use super::presence::link_presence;
-use super::{blob, cluster, export, list, node_id, small, text, user};
+use super::{blob, cluster, conversation, export, list, message_id, node_id, small, text, user};
 use crate::link::{Exports, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, Pull};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rustchat_chat::links::LinkFeatures;
 
 pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
-    match rng.random_range(0..7) {
+    match rng.random_range(0..8) {
+        7 => {
+            LinkAsk::CheckDeletions { room: conversation(rng), messages: list(rng, 0, message_id) }
+        }
         5 => LinkAsk::File(super::files::range(rng)),
         6 => LinkAsk::GuestFile(super::files::guest_range(rng)),
         0 => LinkAsk::Hello(LinkHello {
@@ -46,7 +49,8 @@ pub fn link_answer(rng: &mut StdRng) -> LinkAnswer {
         LinkReason::NoSuchUser,
         LinkReason::Malformed,
     ];
-    match rng.random_range(0..7) {
+    match rng.random_range(0..8) {
+        7 => LinkAnswer::DeletionsChecked { may_remain: rng.random() },
         6 => LinkAnswer::File(super::files::part(rng)),
         0 => LinkAnswer::Hello {
             version: rng.random(),

@@ -50,7 +50,7 @@ struct Deletion {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     waiting_in: BTreeSet<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    kept_by: BTreeSet<String>,
+    remnants: BTreeSet<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     incomplete: bool,
     may_know: BTreeSet<Access>,
@@ -191,12 +191,7 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
              a linked cluster is too old. Ask a moderator to delete them"
         ));
     }
-    for cluster in &deletion.kept_by {
-        warn(&format!(
-            "{cluster} still stores messages of the user from rooms that were once shared with it: \
-             the deletions do not reach that cluster"
-        ));
-    }
+    deletion.remnants.iter().for_each(|text| warn(text));
     for room in &deletion.waiting_in {
         warn(&format!(
             "the messages to {room} stay until its cluster answers: see `rustchat link list`"
@@ -228,7 +223,7 @@ async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
         all.incomplete |= page.incomplete;
         all.kept_in.extend(page.kept_in);
         all.waiting_in.extend(page.waiting_in);
-        all.kept_by.extend(page.kept_by);
+        all.remnants.extend(page.remnants);
         let Some(next) = page.next else { return Ok(all) };
         warn(&format!("{} messages deleted so far", all.deleted));
         after = Some(next);
