@@ -97,6 +97,8 @@ pub enum Feature {
     UnstoredTopics,
     /// After a restore, a room's owner and its copies agree again on who is a member.
     RestoredMembers,
+    /// The users of other clusters have [`crate::rows::Account::former_names`], too.
+    RemoteFormerNames,
     /// An administrator can replace the pinned key of another cluster.
     LinkRekeying,
     /// A sender learns that their recipient in another cluster is disabled.
@@ -120,7 +122,7 @@ impl Feature {
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
             | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
             | SecondFactor | PushKeyRotation | EndedCopies | UnstoredTopics | RestoredMembers
-            | LinkRekeying | DisabledRecipients => 8,
+            | RemoteFormerNames | LinkRekeying | DisabledRecipients => 8,
         })
     }
 }

@@ -222,8 +222,8 @@ pub struct Account {
     pub emergency: bool,
     /// The operator role was withdrawn. The user may still know the secrets that they have made.
     pub was_operator: bool,
-    /// Names under which a directory may still list the user, the newest last. They are not
-    /// reserved.
+    /// Names under which a directory or an IRC client may still know the user, the newest last.
+    /// They are not reserved.
     pub former_names: Vec<String>,
     /// Digests by which an import recognizes the account's owner in a directory. Only the import
     /// interprets them. Empty before [`crate::feature::Feature::Identities`].

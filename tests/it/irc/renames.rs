@@ -1,7 +1,9 @@
 //! What IRC clients are told when a user's name changes or goes to somebody else.
 
 use super::socket::Irc;
-use super::{address, start};
+use super::{address, start, up};
+use crate::harness::{LEADER, Stores, wait_until};
+use crate::links::trust;
 
 fn unread(irc: &mut Irc) -> String {
     irc.send("PING :end");
@@ -52,4 +54,48 @@ fn a_first_message_to_the_former_nick_of_a_contact_gets_a_warning() {
         namesake.expect(":two");
         assert!(!unread(&mut dan).contains(WARNING));
     }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_first_message_from_the_former_nick_of_a_contact_gets_a_warning() {
+    let (cluster, _) = start(1);
+    let register = |nick| Irc::register(address(&cluster, 1), nick, "");
+    let mut dan = register("dan");
+    let mut contact = register("bob");
+    contact.send("PRIVMSG dan :hello");
+    assert!(!dan.until(":hello").concat().contains("new conversation"));
+    cluster.done(&["user", "rename", "bob", "robert"]);
+    let mut namesake = register("bob");
+    for (text, is_first) in [(":one", true), (":two", false)] {
+        namesake.send(&format!("PRIVMSG dan {text}"));
+        assert_eq!(dan.until(text).concat().contains("that you know is now robert"), is_first);
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_first_message_to_the_former_nick_of_a_federated_contact_gets_a_warning() {
+    let mut west = Stores::Embedded.setup().named("west").start(1);
+    let mut east = Stores::Embedded.setup().named("east").beside(&west).start(1);
+    for cluster in [&mut west, &mut east] {
+        cluster.leader();
+        cluster.kill(1);
+        up(cluster, 1);
+        cluster.leader();
+    }
+    trust(&west, &east);
+    trust(&east, &west);
+    let mut dan = Irc::register(address(&west, 1), "dan", "");
+    let mut contact = Irc::register(address(&east, 1), "bob", "");
+    dan.send("PRIVMSG bob/east :hello");
+    contact.expect(":hello");
+    wait_until(LEADER, "east knows that west supports renames", || {
+        east.rustchat(&["user", "rename", "bob", "robert"]).status.success().then_some(())
+    });
+    dan.expect(" NICK robert/east");
+    let mut namesake = Irc::register(address(&east, 1), "bob", "");
+    dan.send("PRIVMSG bob/east :one");
+    namesake.expect(":one");
+    assert!(unread(&mut dan).contains("The bob/east that you know is now robert/east"));
 }

@@ -3,6 +3,7 @@
 use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::{ConversationId, UserId};
+use crate::limits;
 use crate::links::imports::Rejected;
 use crate::links::{LinkFeatures, LinkNumber, RoomUpdate, Trust};
 use crate::name::UserName;
@@ -58,9 +59,23 @@ impl State {
         for cluster in ids {
             let holder = self.remote_names.get(&(cluster, user.name.clone()));
             let Some(holder) = holder.and_then(|id| self.user(*id)).cloned() else { continue };
-            self.put_user(changes, holder.without_name(UserStatus::Renamed));
+            self.put_renamed_user(changes, holder.without_name(UserStatus::Renamed));
         }
         self.refresh_member_lists(changes, user.id);
+        self.put_renamed_user(changes, user);
+    }
+
+    /// Writes the row of a user of another cluster, and records the name that it replaces.
+    fn put_renamed_user(&mut self, changes: &mut Changes, mut user: User) {
+        if let Some(old) = self.user(user.id)
+            && self.supports(Feature::RemoteFormerNames)
+        {
+            let former_names = &mut user.account.former_names;
+            former_names.clone_from(&old.account.former_names);
+            if old.has_name() {
+                limits::push(former_names, old.name.to_string(), limits::FORMER_NAMES);
+            }
+        }
         self.put_user(changes, user);
     }
 }

@@ -7,7 +7,8 @@ use crate::line::Line;
 use crate::model::update::Update;
 use crate::names;
 use rustchat_chat::event::Rename;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{Seq, UserId};
+use rustchat_chat::messages::Run;
 use rustchat_chat::rows::UserStatus;
 use rustchat_chat::state::State;
 
@@ -32,39 +33,55 @@ impl Translator {
     /// sender's contacts. A client that was offline during the rename still uses that nick for the
     /// contact.
     pub(super) fn warn_of_reused_nick(&mut self, state: &State, recipient: UserId) {
-        if state.direct(self.user, recipient).is_some() {
-            return;
+        if state.direct(self.user, recipient).is_none()
+            && let Some(reason) = self.previous_owner(state, recipient)
+        {
+            let nick = self.nick_of(state, recipient);
+            self.notice(&format!(
+                "Your message starts a new conversation with {nick}. {reason}. If it was not meant \
+                 for this user, delete it."
+            ));
         }
-        let Some(owner) = state.user(recipient) else { return };
+    }
+
+    /// The same if the nick's new owner writes first, because a reply gets no warning.
+    pub(super) fn warn_of_namesake(&mut self, state: &State, run: &Run) {
+        if run.first_seq == Seq::FIRST
+            && run.sender != self.user
+            && state.direct(self.user, run.sender) == Some(run.conversation)
+            && let Some(reason) = self.previous_owner(state, run.sender)
+        {
+            let nick = self.nick_of(state, run.sender);
+            self.notice(&format!("{nick} starts a new conversation with you. {reason}."));
+        }
+    }
+
+    /// Says which other contact of the client's user had, or may have had, the nick of a user.
+    fn previous_owner(&self, state: &State, user: UserId) -> Option<String> {
+        let owner = state.user(user)?;
         let contacts = || {
             state.conversations_of(self.user).filter_map(|direct| {
-                let other = direct.row.members.iter().find(|member| **member != self.user)?;
+                let other = direct.row.members.iter().find(|id| ![self.user, user].contains(id))?;
                 Some((state.user(*other)?, direct.row.last_at_ms))
             })
         };
+        // A restored cluster has users with several cluster IDs, so their links are compared.
+        let link_of = |user| state.link_of(user).map(|link| link.number);
         let renamed = contacts().find(|(contact, _)| {
-            contact.id.cluster == recipient.cluster
+            contact.has_name()
                 && contact.account.former_names.iter().any(|name| name == owner.name.as_str())
+                && link_of(contact.id) == link_of(user)
         });
+        if let Some((contact, _)) = renamed {
+            let [old, new] = [user, contact.id].map(|id| self.nick_of(state, id));
+            return Some(format!("The {old} that you know is now {new}"));
+        }
         // The former names of disabled and deleted users are not kept.
-        let may_have_left = || {
-            contacts().any(|(contact, last_at_ms)| {
-                let has_newer_name =
-                    owner.registered_at_ms > last_at_ms || !owner.account.former_names.is_empty();
-                !contact.is_active() && has_newer_name
-            })
-        };
-        let nick = self.nick_of(state, recipient);
-        let reason = match renamed {
-            Some((contact, _)) => {
-                format!("The {nick} that you know is now {}", self.nick_of(state, contact.id))
-            }
-            None if may_have_left() => "The nick may have belonged to a user who has left".into(),
-            None => return,
-        };
-        self.notice(&format!(
-            "Your message starts a new conversation with {nick}. {reason}. If it was not meant for \
-             this user, delete it."
-        ));
+        let may_have_left = contacts().any(|(contact, last_at_ms)| {
+            let has_newer_name =
+                owner.registered_at_ms > last_at_ms || !owner.account.former_names.is_empty();
+            !contact.is_active() && has_newer_name
+        });
+        may_have_left.then(|| "The nick may have belonged to a user who has left".to_owned())
     }
 }

@@ -122,6 +122,9 @@ impl Translator {
             self.skip(run);
             return true;
         };
+        if *written == 0 {
+            self.warn_of_namesake(view.state, run);
+        }
         // The client has the room's state as of this seq. Earlier notes would revert it.
         let shown_upto = self.shown(conversation).map_or(Seq::ZERO, |(_, seq)| seq);
         let mut lines = Vec::new();

@@ -2,6 +2,7 @@
 
 use super::{Cluster, pair};
 use crate::command::{AccountCommand, AddRemoteUser, ChangeUser, Command, UserAction};
+use crate::ids::Format;
 use crate::links::{LinkFeatures, Stop};
 use crate::name::UserName;
 use crate::refusal::Refusal;
@@ -31,6 +32,30 @@ fn a_deleted_guest_leaves_the_room_once_its_cluster_can_follow() {
     assert_eq!(west.state.name_of(east.user(1)), "deleted-1@c2");
     assert_eq!((west.link(&east).turned_down, east.link(&west).turned_down), (0, 0));
     west.agrees();
+}
+
+#[test]
+fn a_former_name_is_kept_until_its_user_is_deleted_even_if_a_lookup_overtakes_the_rename() {
+    for (format, expected) in [(Format(7), &[][..]), (Format::CURRENT, &["user1"])] {
+        for is_overtaken in [false, true] {
+            let (mut west, mut east) = pair();
+            west.state.meta.format = format;
+            west.other.meta.format = format;
+            let features = LinkFeatures::RENAMES;
+            east.apply(vec![Command::SetLinkFeatures { cluster: west.id, features }]);
+            change(&mut east, 1, UserAction::Rename("zoe".to_owned())).unwrap();
+            if is_overtaken {
+                let name = "user1".to_owned();
+                let namesake = AddRemoteUser { cluster: east.id, user: east.user(9), name };
+                west.apply(vec![Command::AddRemoteUser(namesake)]);
+            }
+            west.pull_all(&east);
+            assert_eq!(west.state.user(east.user(1)).unwrap().account.former_names, expected);
+            change(&mut east, 1, UserAction::Delete).unwrap();
+            west.pull_all(&east);
+            assert!(west.state.user(east.user(1)).unwrap().account.former_names.is_empty());
+        }
+    }
 }
 
 #[test]
