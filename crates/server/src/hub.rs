@@ -24,6 +24,8 @@ pub(crate) enum Ending {
     Revoked,
     /// The device has a newer connection.
     Replaced,
+    /// The session has subscribed to renames, and one cannot be delivered.
+    MissedRename,
 }
 
 /// The sessions that an event is for.
@@ -229,6 +231,15 @@ impl Hub {
         }
     }
 
+    /// Ends the sessions that have subscribed to renames, because a snapshot has skipped one.
+    pub(crate) fn end_rename_watchers(&self) {
+        for entry in self.lock().sessions.values() {
+            if entry.session_queue.renames.lock().is_some() {
+                entry.end(Ending::MissedRename);
+            }
+        }
+    }
+
     fn leave(&self, id: SessionId) {
         let mut tables = self.lock();
         let Some(entry) = tables.sessions.remove(&id) else { return };
@@ -322,11 +333,13 @@ impl SessionEntry {
     }
 
     fn queue_rename(&self, rename: &Rename) {
-        if let Some(renames) = self.session_queue.renames.lock().as_mut()
-            && renames.len() < limits::SESSION_RENAMES
-        {
-            renames.push_back(rename.clone());
-            self.session_queue.wake.notify_one();
+        match self.session_queue.renames.lock().as_mut() {
+            Some(renames) if renames.len() < limits::SESSION_RENAMES => {
+                renames.push_back(rename.clone());
+                self.session_queue.wake.notify_one();
+            }
+            Some(_) => self.end(Ending::MissedRename),
+            None => {}
         }
     }
 

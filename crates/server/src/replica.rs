@@ -28,6 +28,7 @@ use rustchat_store::{Store, StoreError, format, shards};
 use rustchat_wire::message::Reply;
 use rustchat_wire::{client, log, stored};
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -245,7 +246,14 @@ impl Machine for Replica {
         format::check(state.meta().format)?;
         self.checkpoint = self.store.checkpoint();
         let applied = self.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
+        let skips_rename = self.reader.read(|r| {
+            let mut users = r.state.users_after(Bound::Unbounded);
+            users.any(|user| r.state.name_of(user.id) != state.name_of(user.id))
+        });
         self.reader.write(|r| *r = AppliedState { state, applied });
+        if skips_rename {
+            self.hub.end_rename_watchers();
+        }
         #[cfg(feature = "simulation")]
         self.check_state();
         self.hub.mark_all_behind();

@@ -525,6 +525,11 @@ impl Session {
         match why {
             Ending::Revoked => self.on_revoked(),
             Ending::Replaced => self.on_replaced(),
+            Ending::MissedRename => {
+                let text = "nicks have changed while this connection was behind: reconnect, and \
+                            check who has a nick before you write to it";
+                self.end(Reply::GoAway { retry_after_ms: 0, text: text.to_owned() });
+            }
         }
     }
 

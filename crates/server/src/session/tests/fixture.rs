@@ -69,6 +69,13 @@ impl Server {
         self.apply_entry(&[command]);
     }
 
+    /// Replaces the state with that of a server that is ahead.
+    pub(super) fn install_snapshot(&mut self, of: &Self) {
+        block_on(self.store.install(of.replica.checkpoint(), of.replica.state_rows())).unwrap();
+        block_on(self.replica.reload()).unwrap();
+        self.applied = of.applied;
+    }
+
     fn apply_entry(&mut self, commands: &[Command]) {
         let index = self.applied as u64 + 1;
         self.applied += 1;

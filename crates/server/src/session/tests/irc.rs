@@ -13,8 +13,9 @@ use crate::session::{Output, Query, QueryResult, Session};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rustchat_chat::command::{Command, Register};
-use rustchat_chat::ids::{ClusterId, Format, LoginId, NodeId, Seq, SeqRange};
+use rustchat_chat::command::{AccountCommand, ChangeUser, Command, Register, UserAction};
+use rustchat_chat::ids::{ClusterId, Format, LoginId, NodeId, Seq, SeqRange, UserId};
+use rustchat_chat::limits;
 use rustchat_chat::messages::BodyKind;
 use rustchat_chat::scripts::seeds;
 use rustchat_irc::input::Message;
@@ -285,6 +286,25 @@ impl<'a> World<'a> {
         self.healthy = false;
     }
 
+    /// Commits a rename of bob, who must have been renamed `count` times before.
+    fn rename_bob(&mut self, count: u64) {
+        let user = UserId { cluster: ClusterId([7; 16]), number: 2 };
+        let action = UserAction::Rename(format!("bob{count}"));
+        let change = ChangeUser { user, version: count, action };
+        self.log.push(vec![Command::Account(AccountCommand::ChangeUser(change))]);
+    }
+
+    /// Whether alice's connection ends now because of a missed rename.
+    fn disconnects_alice(&mut self) -> bool {
+        let mut alice = self.connections[0].take().unwrap();
+        while alice.bridge.advance(&mut alice.mailbox, self.now, u64::MAX) | self.act(&mut alice) {}
+        let output = String::from_utf8_lossy(alice.bridge.translator.output());
+        let is_told = output.contains("ERROR :nicks have changed");
+        assert_eq!(is_told, alice.bridge.translator.is_closed(), "{output}");
+        self.connections[0] = Some(alice);
+        is_told
+    }
+
     /// The texts of alice and bob that are stored, by message ID.
     fn stored(&self) -> BTreeMap<String, String> {
         let Server { store, state, .. } = &self.servers[0];
@@ -322,5 +342,36 @@ fn irc_clients_miss_nothing_and_every_label_is_answered_once() {
         assert_eq!(stored.values().collect::<BTreeSet<_>>().len(), stored.len(), "stored twice");
         assert_eq!(world.seen[0], stored);
         assert_eq!(world.seen[1], stored);
+    });
+}
+
+#[test]
+fn a_client_is_disconnected_if_a_snapshot_skips_a_rename() {
+    seeds(1, |rng| {
+        let mut world = World::new(rng);
+        world.heal();
+        let mut leader = Server::new(3);
+        for has_rename in [false, true] {
+            if has_rename {
+                world.rename_bob(0);
+            }
+            while leader.apply(&world.log) {}
+            world.servers.iter_mut().for_each(|server| server.install_snapshot(&leader));
+            assert_eq!(world.disconnects_alice(), has_rename);
+        }
+    });
+}
+
+#[test]
+fn a_client_is_disconnected_if_its_queue_of_renames_overflows() {
+    seeds(1, |rng| {
+        let mut world = World::new(rng);
+        world.heal();
+        let most = limits::SESSION_RENAMES as u64;
+        for (renames, overflows) in [(0..most, false), (most..2 * most + 1, true)] {
+            renames.for_each(|count| world.rename_bob(count));
+            world.servers.iter_mut().for_each(|server| while server.apply(&world.log) {});
+            assert_eq!(world.disconnects_alice(), overflows);
+        }
     });
 }
