@@ -7,9 +7,11 @@ use crate::restore::is_small;
 use crate::stopped::{catch_up, committed};
 use crate::{BackupError, damaged};
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, Seq, SeqRange};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
+use rustchat_chat::messages::Body;
 use rustchat_chat::shards::{ShardCommand, Slots, ranges, slot_of};
+use rustchat_chat::space::{Adjustment, DeviceAdjustment, LastRemoved, SpaceCommand};
 use rustchat_chat::state::State;
 use rustchat_raft::{Committed, recovery};
 use rustchat_server::history::extent_of;
@@ -25,6 +27,8 @@ use tokio::runtime::Handle;
 
 /// Bytes of rows that are collected before they are written, with a sync for each conversation.
 const BUFFER: usize = 64 << 20;
+/// Devices in one command, which has to fit into a log entry.
+const DEVICES_PER_COMMAND: usize = 256;
 
 /// The messages that a store lacks: by conversation and first seq, the last seq.
 #[derive(Debug, Default)]
@@ -58,11 +62,26 @@ fn unreadable(error: WireError) -> StoreError {
     StoreError::corrupt(format!("the data holds {error}"))
 }
 
+/// Visits all rows of history, in order of their conversations and seqs.
+fn visit_history(
+    store: &dyn Store,
+    mut visit: impl FnMut(&Row) -> Result<(), StoreError>,
+) -> Result<(), StoreError> {
+    let upto = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
+    let mut after = None;
+    while let Some(SnapshotPage { rows, last }) =
+        wait(store.export(after, upto, limits::SNAPSHOT_PAGE))?
+    {
+        after = Some(last);
+        rows.iter().filter(|row| row.table == Table::History).try_for_each(&mut visit)?;
+    }
+    Ok(())
+}
+
 impl Gaps {
     fn of(store: &dyn Store, state: &State) -> Result<Self, StoreError> {
         let mut gaps = Self::default();
         let mut seen = BTreeMap::new();
-        let mut after = None;
         let mut record = |id, first: Seq, last: Seq| {
             let seen = seen.entry(id).or_insert_with(|| state.removed_upto(id));
             if first > *seen + 1 {
@@ -70,16 +89,11 @@ impl Gaps {
             }
             *seen = last.max(*seen);
         };
-        let upto = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
-        while let Some(SnapshotPage { rows, last }) =
-            wait(store.export(after, upto, limits::SNAPSHOT_PAGE))?
-        {
-            after = Some(last);
-            for row in rows.iter().filter(|row| row.table == Table::History) {
-                let (id, seqs) = extent_of(row).map_err(unreadable)?;
-                record(id, seqs.from, seqs.to);
-            }
-        }
+        visit_history(store, |row| {
+            let (id, seqs) = extent_of(row).map_err(unreadable)?;
+            record(id, seqs.from, seqs.to);
+            Ok(())
+        })?;
         state.histories().for_each(|(id, last, _)| record(id, last + 1, last));
         Ok(gaps)
     }
@@ -230,15 +244,19 @@ impl Merge {
     }
 
     /// Records in the log which slots are complete again.
-    pub fn finish(self) -> Result<Merged, BackupError> {
+    pub fn finish(mut self) -> Result<Merged, BackupError> {
         wait(self.store.persist())?;
         let left = Gaps::of(&*self.store, &self.state)?;
         let slots = self.state.shards().incomplete - left.slots();
         if !slots.is_empty() {
-            let item = log::encode_command(&Command::Shards(ShardCommand::Complete { slots }));
-            let at_ms = self.state.meta().last_at_ms.saturating_add(1);
-            wait(recovery::append_alone(&*self.store, item, at_ms))?;
-            apply_log(&self.store)?;
+            // First, so that an interrupted merge leaves no edit of an expired message readable.
+            for devices in self.unrecorded_removals(slots)?.chunks(DEVICES_PER_COMMAND) {
+                let version = self.state.meta().space.version;
+                let devices = devices.to_vec();
+                let adjustment = Adjustment { version, devices, ..Adjustment::default() };
+                self.commit(&Command::Space(SpaceCommand::Adjust(adjustment)))?;
+            }
+            self.commit(&Command::Shards(ShardCommand::Complete { slots }))?;
         }
         Ok(Merged {
             added: self.gaps.messages().saturating_sub(left.messages()),
@@ -246,6 +264,58 @@ impl Merge {
             added_files: self.gaps.files().saturating_sub(left.files()),
             missing_files: left.files(),
         })
+    }
+
+    fn commit(&mut self, command: &Command) -> Result<(), StoreError> {
+        let at_ms = self.state.meta().last_at_ms.saturating_add(1);
+        wait(recovery::append_alone(&*self.store, log::encode_command(command), at_ms))?;
+        self.state = apply_log(&self.store)?;
+        Ok(())
+    }
+
+    /// Finds the messages that expired while these slots had lost them, and that still have edits
+    /// or reactions. Retention could not record their removal, because it did not know their
+    /// devices. Once the slots are complete, only that record keeps the changes hidden.
+    fn unrecorded_removals(&self, slots: Slots) -> Result<Vec<DeviceAdjustment>, StoreError> {
+        let mut removals: BTreeMap<DeviceId, LastRemoved> = BTreeMap::new();
+        visit_history(&*self.store, |row| {
+            let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+            let seq = self.state.removed_upto(conversation);
+            if !slots.overlaps(conversation, SeqRange::new(Seq::FIRST, seq)) {
+                return Ok(());
+            }
+            for run in stored::decode_runs(row.value.clone()).map_err(unreadable)?.0 {
+                for id in run.bodies.iter().filter_map(Body::subject) {
+                    if self.is_removal_unrecorded(id)? {
+                        // The message's own seq and time are lost.
+                        let at_ms = run.at_ms;
+                        let removed = LastRemoved { number: id.number, conversation, seq, at_ms };
+                        let last = removals.entry(id.device).or_default();
+                        *last = removed.max(*last);
+                    }
+                }
+            }
+            Ok(())
+        })?;
+        let adjustment =
+            |(device, last_removed)| DeviceAdjustment { device, bytes: 0, last_removed };
+        Ok(removals.into_iter().map(adjustment).collect())
+    }
+
+    /// Whether a message was sent and is gone, although the state counts it as kept.
+    fn is_removal_unrecorded(&self, id: MessageId) -> Result<bool, StoreError> {
+        let counts_as_kept = id.is_from_device()
+            && self.state.sent(id.device, id.group).is_some_and(|sent| {
+                sent.space.last_removed.number < id.number && id.number <= sent.last_number
+            });
+        if !counts_as_kept {
+            return Ok(false);
+        }
+        let sent = wait(self.store.sent_index(id.device, id.group, id.number))?;
+        Ok(sent.is_none_or(|sent| {
+            let seq = sent.first_seq + id.number.saturating_sub(sent.first_number);
+            seq <= self.state.removed_upto(sent.conversation)
+        }))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Every server serves the whole history, and says so when it cannot.
 
+use super::backups::{has, merge, whole};
 use super::history::fetch;
 use super::{History, SOON, Sharded};
 use crate::edits::change;
@@ -382,6 +383,38 @@ fn a_member_is_told_when_the_edit_of_a_lost_message_is_hidden() {
     bob.login("bob", "the password of bob");
     bob.resume(vec![(room, seq)]);
     assert!(next_warning(&mut bob).contains(&format!("an edit in {name} cannot be shown")));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_edit_of_a_lost_and_expired_message_stays_hidden_after_a_merge() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 16, 0);
+    let (room, name) = room_at(&cluster, &history, 1);
+    // Another device writes the message, so that the expiry of an edit says nothing about it.
+    let sent = cluster.person("alice").known().send(&name, &["secret"]);
+    let id = MessageId::parse(&sent[0].id).unwrap();
+    for text in ["long secret ".repeat(1000), "short secret".to_owned()] {
+        history.send(&cluster, 2, &[(Target::Conversation(room), Body::edit(text, id))]);
+    }
+    cluster.same_state();
+    let backup = whole(&cluster, 2, "whole.backup");
+    cluster.lose_disk(1);
+    cluster.eventually(&["member", "remove", "1", "--yes", "--accept-loss"]);
+    wait_until(SOON, "server 2 takes over", || (cluster.holders(room, 1) == [2]).then_some(()));
+    let shows_secret = |cluster: &Sharded| {
+        let messages = history.read(cluster, 2);
+        messages.values().any(|(_, body)| body.data().ends_with(b"short secret"))
+    };
+    assert!(shows_secret(&cluster));
+    cluster.eventually(&["retention", "set", "--room", &name, "--size", "4KiB", "--yes"]);
+    wait_until(SOON, "the message expires", || (!shows_secret(&cluster)).then_some(()));
+
+    cluster.eventually(&["member", "remove", "3", "--yes"]);
+    cluster.kill_all();
+    has(&merge(&mut cluster, 2, &[&backup], 0), "the history is whole");
+    cluster.up(2);
+    assert!(!shows_secret(&cluster));
 }
 
 #[test]

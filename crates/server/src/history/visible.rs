@@ -152,7 +152,8 @@ fn may_have_expired(state: &State, conversation: ConversationId, message: Messag
             .sent(message.device, message.group)
             .is_some_and(|sent| message.number > sent.space.last_removed.number);
     let shards = state.shards();
-    // The device of a lost message is unknown, so its removal is not recorded.
+    // The device of a lost message is unknown, so its removal is not recorded. A merge records it
+    // before it completes the slot.
     let is_kept = shards.is_sharded()
         && is_later_than_removed
         && !shards.incomplete.overlaps(conversation, removed);
