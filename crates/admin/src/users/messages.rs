@@ -23,7 +23,7 @@ use rustchat_chat::text::printable_json;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_server::ServerHandle;
 use rustchat_server::administration::AdminServices;
-use rustchat_server::history::{HistoryError, is_lost};
+use rustchat_server::history::HistoryError;
 use rustchat_wire::files::FileRange;
 use serde_json::json;
 use std::collections::{BTreeSet, VecDeque};
@@ -95,7 +95,7 @@ impl<'a> Scan<'a> {
         let to = last.min(from.saturating_add(BATCH - 1));
         let runs = self.admin.history.runs(id, SeqRange::new(from, to), READ_BYTES).await;
         let runs = runs.map_err(|why| unreadable(&why))?;
-        self.is_incomplete |= runs.iter().any(is_lost);
+        self.is_incomplete |= runs.iter().any(Run::is_lost);
         let reached = runs.last().map_or(to, Run::last_seq);
         self.remaining.pop_front();
         if reached < last {
@@ -165,7 +165,7 @@ pub(crate) async fn export(
 
 fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
     let kind = match body.kind {
-        _ if is_lost(run) => "lost",
+        _ if run.is_lost() => "lost",
         BodyKind::Text => "text",
         BodyKind::Note => "note",
         BodyKind::Edit => "edit",

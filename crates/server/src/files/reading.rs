@@ -2,7 +2,7 @@
 
 use super::downloads::{Downloads, PartKey};
 use super::error::FileError;
-use crate::history::{History, HistoryError, is_lost};
+use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::files::Shelf;
@@ -65,7 +65,7 @@ async fn chunks(
     while next <= seqs.to {
         let from = next;
         for run in history.runs(shelf, SeqRange::new(from, seqs.to), PAGE_BYTES).await? {
-            if is_lost(&run) {
+            if run.is_lost() {
                 let text = "the servers that held this file have lost it: ask its sender for it";
                 return Err(FileError::Refused(Refusal::FileLost, text.to_owned()));
             }

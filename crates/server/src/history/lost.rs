@@ -7,11 +7,6 @@ use rustchat_chat::space::{LOST_SENDER, placeholders};
 /// The name of the sender of stand-ins. No user can have it.
 const LOST_NAME: &str = "(lost)";
 
-/// Whether a run is a stand-in for messages of which all copies were lost.
-pub const fn is_lost(run: &Run) -> bool {
-    run.is_lost()
-}
-
 pub(crate) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {
     let removed = placeholders(cluster, id, seqs, at_ms);
     Run {

@@ -20,7 +20,6 @@ mod values;
 mod visible;
 
 pub(crate) use locator::Locator;
-pub use lost::is_lost;
 #[cfg(test)]
 pub(crate) use lost::stand_ins;
 pub(crate) use pushes::{PageRequest, Pushes};
@@ -143,8 +142,8 @@ impl History {
 
     /// Like `HistoryStore::history`, but the page may end earlier: continue after its last seq. It
     /// has no gaps above the retention bound that this server's state has on return. Stand-ins
-    /// replace messages of which all copies were lost; see [`is_lost`]. Not for readers: see
-    /// [`History::visible_page`].
+    /// replace messages of which all copies were lost; see
+    /// [`rustchat_chat::messages::Run::is_lost`]. Not for readers: see [`History::visible_page`].
     async fn page(
         &self,
         conversation: ConversationId,
@@ -249,7 +248,7 @@ impl History {
         let seq = sent.map(|sent| seq_in(sent, id)).filter(|seq| *seq >= from);
         if let Some(seq) = seq
             && self.holding().incomplete.contains(slot_of(conversation, seq))
-            && self.message(conversation, seq).await?.is_none_or(|run| is_lost(&run))
+            && self.message(conversation, seq).await?.is_none_or(|run| run.is_lost())
         {
             return Ok(None);
         }
