@@ -1,6 +1,6 @@
-//! Removes the GPS location from photo files, for the clients and for webhooks. A file needs both
-//! steps: [`WithoutPosition`] filters a PNG, whose length may change, and [`remove_position`] edits
-//! the other formats in place.
+//! Removes the GPS location from photos and videos, for the clients and for webhooks. A file needs
+//! both steps: [`WithoutPosition`] filters a PNG, whose length may change, and [`remove_position`]
+//! edits the other formats in place.
 
 mod png;
 mod position;

@@ -20,5 +20,4 @@ test("a HEIF image loses its position and nothing else", async () => {
   for (const brand of ["heic", "avif"]) {
     assert.deepEqual(await withoutPosition(file(brand, true)), file(brand, false));
   }
-  assert.deepEqual(await withoutPosition(file("isom", true)), file("isom", true));
 });

@@ -1,5 +1,6 @@
-// Removes from a photo where it was taken, as position.rs and png.rs in crates/photos do:
-// the GPS directory of EXIF, the coordinates in XMP, and their copies in the texts of a PNG.
+// Removes from a photo or a video where it was taken, as position.rs and png.rs in crates/photos
+// do: the GPS directory of EXIF, the coordinates in XMP, their copies in the texts of a PNG, and
+// the location boxes of MP4.
 
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { imageType } from "./images.js";
@@ -11,6 +12,7 @@ const TIFF_HEADER = 8;
 const TIFF_ENTRY = 12;
 /** It bounds the work for a hostile file. */
 const GPS_ENTRIES = 64;
+const GPS_VALUE_BYTES = 64 << 10;
 /** Bytes of a value, by its TIFF type. */
 const TIFF_UNITS = [1, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
 const XMP_NAME = String.raw`[\w-]{1,64}:(?:gps[\w-]{0,64}|[\w-]{0,64}(?:lat|long)itude)`;
@@ -24,13 +26,24 @@ const PNG_COORDINATE = /^(tEXt|zTXt|iTXt)[^\0]*(gps|latitude|longitude)[^\0]*\0/
 const PNG_METADATA = /^(?:(exif)|(?:tEXt|zTXt|iTXt)(?:(raw profile type)|[^\0]*xmp)[^\0]*\0)/i;
 /** The type of a chunk, and its fields before the content. */
 const PNG_HEAD = /^(?:exif|tEXt[^\0]*\0|zTXt[^\0]*\0.|iTXt[^\0]*\0..[^\0]*\0[^\0]*\0)/is;
-/** The start of HEIC, AVIF and other images in the HEIF container. */
-const HEIF = /^.{4}ftyp(hei[cxms]|hevc|m[is]f1|avi[fs])/s;
-/** The starts of EXIF in both byte orders, and of XMP. */
-const HEIF_METADATA = ["MM\0*\0\0\0\b", "II*\0\b\0\0\0", "<rdf:RDF"];
-const HEIF_METADATA_BYTES = 256 << 10;
+/** The starts of TIFF, on which most raw formats are based, and of the variants ORF and RW2. */
+const TIFF = /^(II[*U]\0|MM\0\*|IIR[OS]|MMOR)/;
+/** The start of RAF, or the first box of HEIF, CR3 and videos. Old QuickTime has no `ftyp` box. */
+const CONTAINER = /^(FUJIFILM|\0\0\0[\b]wide|.{4}(ftyp|moov|mdat))/s;
+/** The starts of EXIF in both byte orders, of XMP, and of the GPS box of CR3. */
+const PHOTO_BLOCK = /MM\0\*\0\0\0[\b]|II\*\0[\b]\0\0\0|<rdf:RDF|CMT4II\*\0/g;
+/** The starts of the location boxes of Android and ffmpeg, and of any text value of an iPhone. */
+// eslint-disable-next-line no-control-regex -- The format is binary.
+const VIDEO_BLOCK = /\0\0\0.(\xa9xyz\0|loci\0\0\0\0|data\0\0\0\x01)/gs;
+const SIGNATURE_BYTES = 12;
+/** A `data` box whose text begins as in ISO 6709, such as `+52.5200+013.4050/`. */
+const COORDINATES = /^.{16}[+-]\d*\.[\d.]*[+-]\d/s;
+const EXIF_BYTES = 256 << 10;
+const XMP_BYTES = 4 << 20;
+/** A video can be longer than the longest string, so it is searched in pieces. */
+const PIECE_BYTES = 16 << 20;
 /** It bounds the work for a hostile file. */
-const HEIF_BLOCKS = 256;
+const BLOCKS = 256;
 
 /** One character for each byte. @param {Bytes} bytes */
 const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
@@ -38,8 +51,8 @@ const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
 /** @param {Bytes} bytes */
 const view = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** @param {Bytes} data */
-function clearExif(data) {
+/** @param {Bytes} data @param {boolean} isGpsOnly The main directory is the GPS directory. */
+function clearExif(data, isGpsOnly = false) {
   const tiff = data.subarray(ascii(data.subarray(0, 6)) === "Exif\0\0" ? 6 : 0);
   const order = ascii(tiff.subarray(0, 2));
   if (order !== "II" && order !== "MM") return;
@@ -52,12 +65,12 @@ function clearExif(data) {
   const zero = (/** @type {number} */ at, /** @type {number} */ length) =>
     at >= TIFF_HEADER && tiff.fill(0, at, at + length);
   const pointer = entries(long(4)).find((entry) => short(entry) === GPS_TAG);
-  if (pointer === undefined) return;
-  const directory = long(pointer + 8);
+  const directory = isGpsOnly ? long(4) : pointer && long(pointer + 8);
+  if (directory === undefined) return;
   const all = entries(directory);
   for (const entry of all.slice(0, GPS_ENTRIES)) {
     const length = (TIFF_UNITS.at(short(entry + 2)) ?? 1) * long(entry + 4);
-    if (length > 4) zero(long(entry + 8), length);
+    if (length > 4) zero(long(entry + 8), Math.min(length, GPS_VALUE_BYTES));
   }
   zero(directory, 2 + all.length * TIFF_ENTRY);
 }
@@ -196,17 +209,34 @@ function clearWebp(bytes) {
 /**
  * Searches for the starts of the metadata, which are too long to occur in pixels by chance.
  * @param {Bytes} bytes
+ * @param {RegExp} signature
+ * @param {(rest: Bytes, start: string) => void} clear Gets the file from the block's start on.
  */
-function clearHeif(bytes) {
-  const text = ascii(bytes);
-  for (const start of HEIF_METADATA) {
-    let at = text.indexOf(start);
-    for (let left = HEIF_BLOCKS; at >= 0 && left > 0; left--, at = text.indexOf(start, at + 1)) {
-      const block = bytes.subarray(at, at + HEIF_METADATA_BYTES);
-      if (start === "<rdf:RDF") clearXmp(block.subarray(0, ascii(block).indexOf("</rdf:RDF>") + 1));
-      else clearExif(block);
+function clearBlocks(bytes, signature, clear) {
+  let left = BLOCKS;
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    const piece = ascii(bytes.subarray(at, at + PIECE_BYTES + SIGNATURE_BYTES));
+    for (const found of piece.matchAll(signature)) {
+      if (left-- === 0) return;
+      clear(bytes.subarray(at + found.index), found[0]);
     }
   }
+}
+
+/** @param {Bytes} rest @param {string} start */
+function clearPhotoBlock(rest, start) {
+  if (start === "<rdf:RDF") {
+    clearXmp(rest.subarray(0, ascii(rest.subarray(0, XMP_BYTES)).indexOf("</rdf:RDF>") + 1));
+  } else if (start.startsWith("CMT4")) clearExif(rest.subarray(4, EXIF_BYTES), true);
+  else clearExif(rest.subarray(0, EXIF_BYTES));
+}
+
+/** @param {Bytes} rest @param {string} start */
+function clearVideoBlock(rest, start) {
+  const box = rest.subarray(0, rest[3]);
+  if (start.includes("data")) {
+    if (COORDINATES.test(ascii(box))) box.fill(" ".charCodeAt(0), 16);
+  } else if (box.length >= 8) box.fill(0, 8).set(toUtf8("free"), 4);
 }
 
 /** @param {Bytes} bytes They may be overwritten. */
@@ -215,6 +245,11 @@ export async function withoutPosition(bytes) {
   if (type === "image/png") return clearedPng(bytes);
   if (type === "image/jpeg") clearJpeg(bytes);
   if (type === "image/webp") clearWebp(bytes);
-  if (HEIF.test(ascii(bytes.subarray(0, 12)))) clearHeif(bytes);
+  const start = ascii(bytes.subarray(0, SIGNATURE_BYTES));
+  if (TIFF.test(start)) clearExif(bytes);
+  const hasBlocks = TIFF.test(start) || CONTAINER.test(start);
+  if (hasBlocks) clearBlocks(bytes, PHOTO_BLOCK, clearPhotoBlock);
+  // A motion photo contains a video.
+  if (hasBlocks || type === "image/jpeg") clearBlocks(bytes, VIDEO_BLOCK, clearVideoBlock);
   return bytes;
 }

@@ -194,7 +194,7 @@ impl NewFile {
     }
 }
 
-/// Removes the position from a JPEG, WebP or HEIF image, and describes the result.
+/// Removes the position from a photo other than a PNG or from a video, and describes the result.
 fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     let mut info = FileInfo::new(name, size, [0; 32]);
     file.rewind()?;

@@ -106,8 +106,29 @@ fn a_heif_image_loses_its_position_and_nothing_else() {
     for (brand, is_big_endian) in [("heic", true), ("avif", false)] {
         assert_eq!(sent(&file(brand, is_big_endian, true)).1, file(brand, is_big_endian, false));
     }
-    let video = file("isom", true, true);
-    assert_eq!(sent(&video).1, video);
+}
+
+/// The name of each case in `tests/shared/media.json`, its file, and what is sent of it.
+fn media() -> Vec<(String, [Vec<u8>; 2])> {
+    let shared = include_str!("../../../../tests/shared/media.json");
+    let mut shared: serde_json::Value = serde_json::from_str(shared).unwrap();
+    let cases: Vec<(String, Vec<String>)> = serde_json::from_value(shared["cases"].take()).unwrap();
+    let bytes = |part: &str| match (part.strip_prefix('\''), part.strip_prefix('*')) {
+        (Some(text), _) => text.as_bytes().to_vec(),
+        (_, Some(count)) => vec![0; count.parse().unwrap()],
+        _ => hex::decode(part.replace(' ', "")).unwrap(),
+    };
+    let file = |parts: &[String], side: usize| {
+        parts.iter().flat_map(|part| bytes(part.split('|').nth(side).unwrap_or(part))).collect()
+    };
+    cases.into_iter().map(|(name, parts)| (name, [0, 1].map(|side| file(&parts, side)))).collect()
+}
+
+#[test]
+fn raw_photos_and_videos_lose_their_position_and_nothing_else() {
+    for (name, [given, expected]) in media() {
+        assert!(sent(&given).1 == expected, "{name}");
+    }
 }
 
 /// A JPEG of parts as in `tests/shared/jpeg.json`.
@@ -187,9 +208,11 @@ fn other_files_stay_as_they_are_even_with_a_photo_inside() {
 
 #[test]
 fn a_damaged_image_is_sent() {
+    let media = media().into_iter().map(|(_, [given, _])| given).filter(|file| file.len() < 1000);
+    let files: Vec<_> = media.chain(photos(true)).collect();
     for_seeds(3000, |seed| {
         let mut rng = StdRng::seed_from_u64(seed);
-        let mut photo = photos(true)[seed as usize % 3].clone();
+        let mut photo = files[seed as usize % files.len()].clone();
         for _ in 0..rng.random_range(1..8) {
             let at = rng.random_range(0..photo.len());
             photo[at] = [0, 0xff, rng.random()][rng.random_range(0..3)];

@@ -79,7 +79,7 @@ impl Spool {
         self.at(offset, move |storage| storage.read_exact(&mut part).map(|()| part.into())).await
     }
 
-    /// Removes the GPS location from a photo and the tokens from a text file.
+    /// Removes the GPS location from a photo or a video, and the tokens from a text file.
     pub(super) async fn prepare(&self, file: &Attachment, token: &str) -> io::Result<Prepared> {
         let (spool, file) = self.without_position(file.clone()).await?;
         let info = spool.redact(&file, token).await?;

@@ -1,0 +1,25 @@
+// The cases that crates/client-core/src/tests/photos.rs reads, too.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { withoutPosition } from "../../../assets/web/app/files/position.js";
+
+const { cases } = JSON.parse(readFileSync(new URL("../../shared/media.json", import.meta.url)));
+
+/** @param {string} part */
+function bytes(part) {
+  if (part.startsWith("'")) return Buffer.from(part.slice(1));
+  if (part.startsWith("*")) return Buffer.alloc(Number(part.slice(1)));
+  return Buffer.from(part.replaceAll(" ", ""), "hex");
+}
+
+/** @param {string[]} parts @param {number} side 0 for the given file, 1 for what is sent. */
+const file = (parts, side) =>
+  Buffer.concat(parts.map((part) => bytes(part.split("|")[side] ?? part)));
+
+for (const [name, parts] of cases) {
+  test(`the position in raw photos and videos: ${name}`, async () => {
+    assert.ok(file(parts, 1).equals(await withoutPosition(new Uint8Array(file(parts, 0)))));
+  });
+}
