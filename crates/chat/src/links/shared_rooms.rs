@@ -55,8 +55,7 @@ impl State {
                     // An administrator adds a user who is already invited.
                     self.change_member(changes, id, user, before)?;
                     self.record_change(id, user, author.change);
-                    self.repeat_invitation(changes, id, user);
-                    return Ok(());
+                    return self.repeat_invitation(changes, author, id, user);
                 }
             }
             RoomRole::None => {}
@@ -88,20 +87,29 @@ impl State {
     pub(crate) fn repeat_invitation(
         &mut self,
         changes: &mut Changes,
+        author: Author,
         id: ConversationId,
         user: UserId,
-    ) {
-        let Some(number) = self.link_of(user).map(|link| link.number) else { return };
-        let is_shared = self.room(id).is_some_and(|room| room.row.shared.contains(&number));
-        if !is_shared || !self.supports(Feature::RepeatedInvitations) {
-            return;
+    ) -> Result<(), Refusal> {
+        let Some((room, link)) = self.room(id).zip(self.link_of(user)) else { return Ok(()) };
+        let number = link.number;
+        let role = room.role(user);
+        if !room.row.shared.contains(&number) || !self.supports(Feature::RepeatedInvitations) {
+            return Ok(());
         }
         self.export_settings_to(changes, id, number);
-        if user.number != 0 {
-            let update =
-                RoomUpdate::Role { user, role: RoomRole::Invited, answers: ChangeId::default() };
-            self.export_update(changes, number, id, update);
+        if user.number == 0 {
+            return Ok(());
         }
+        // A retry of the command must not repeat the system message.
+        self.change_member(changes, id, user, role)?;
+        self.record_change(id, user, author.change);
+        let update =
+            RoomUpdate::Role { user, role: RoomRole::Invited, answers: ChangeId::default() };
+        self.export_update(changes, number, id, update);
+        // The other cluster learns the inviter's name from this message, and pushes it.
+        self.add_note(changes, author, id, &Note::Invited(self.name_of(user)));
+        Ok(())
     }
 
     /// Checks whether users of another cluster can be invited to a room.

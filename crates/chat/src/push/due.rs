@@ -1,13 +1,14 @@
 //! Derives which pushes a subscription has not had. Presence plays no part, since an idle desktop
 //! would swallow them.
 
-use crate::ids::{ConversationId, DeviceId, Seq, UserId};
+use crate::ids::{DeviceId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::push::occasion::{Occasion, QueuedKind};
 use crate::push::subscription::Subscription;
 use crate::push::urgent::{Reach, Urgent};
 use crate::rooms::ListedRoom;
+use crate::rooms::note::Note;
 use crate::rows::{Notify, RoomMember};
 use crate::state::{Listed, State};
 use std::ops::Bound;
@@ -128,7 +129,7 @@ impl State {
                 .recipient(user)
                 .is_some_and(|it| urgent.is_open() || self.reach(it) >= Reach::Accepted)
         });
-        (body.kind == BodyKind::Text || self.is_invitation_of(user, run.conversation, seq))
+        (body.kind == BodyKind::Text || self.is_invitation_of(user, run, seq))
             && run.sender != user
             && run.at_ms >= due.since_ms
             && seq > due.after
@@ -138,9 +139,15 @@ impl State {
             && !self.is_caution(run, body)
     }
 
-    /// Whether this is the system message about the user's open invitation.
-    pub fn is_invitation_of(&self, user: UserId, id: ConversationId, seq: Seq) -> bool {
-        let member = self.room(id).and_then(|room| room.member(user));
-        member.and_then(RoomMember::open_invitation).is_some_and(|it| it.seq == seq)
+    /// Whether this is the system message about the user's open invitation, or its lost-message
+    /// marker.
+    pub fn is_invitation_of(&self, user: UserId, run: &Run, seq: Seq) -> bool {
+        let member = self.room(run.conversation).and_then(|room| room.member(user));
+        let invitation = member.and_then(RoomMember::open_invitation);
+        // The seq alone is not enough. When a room's owner rejects a join, the copy reopens the
+        // invitation without a system message, and any other message can get that seq.
+        invitation.is_some_and(|it| it.seq == seq)
+            && (run.is_lost()
+                || matches!(run.body_at(seq).and_then(Note::of), Some(Note::Invited(_))))
     }
 }

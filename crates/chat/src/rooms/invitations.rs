@@ -61,8 +61,8 @@ impl State {
             && room.member(user).is_some_and(|it| it.role == RoomRole::Invited && !it.is_reader())
     }
 
-    /// Turns the row of a local user into that of an invitee. The system message about the
-    /// invitation must be the room's next message.
+    /// Turns the row of a local user into that of an invitee. If a system message announces the
+    /// invitation, it must be the room's next message.
     pub(crate) fn invitee(&self, mut row: RoomMember, inviter: Option<UserId>) -> RoomMember {
         if !self.supports(Feature::ReadingInvitees) {
             return row;

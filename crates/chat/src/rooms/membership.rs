@@ -46,7 +46,7 @@ impl State {
         check(room, author.user.map(|own| room.role(own)), of_self, before, role)?;
         if is_unchanged {
             if role == RoomRole::Invited {
-                self.repeat_invitation(changes, id, user);
+                self.repeat_invitation(changes, author, id, user)?;
             }
             return Ok(());
         }

@@ -108,7 +108,7 @@ impl Words {
                     None => format!("room-{}", conversation.0),
                 };
                 let is_invitation = matches!(&notice.content, Content::Message(run)
-                    if state.is_invitation_of(notice.user, conversation, run.first_seq));
+                    if state.is_invitation_of(notice.user, run, run.first_seq));
                 let (title, body) = match (is_invitation, inviter) {
                     (true, None) => {
                         (title(conversation, None), "You are invited to a room.".to_owned())
