@@ -85,12 +85,19 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
 fn condition(nodes: &[NodeReport], judgement: &Judgement) -> String {
     let problems = judgement.reasons.iter().filter(|it| **it != Reason::UnreachableFromHere);
     let problems = problems.map(|reason| reason.code()).collect::<Vec<_>>().join(", ");
+    // The reasons include those of single servers, such as one that has lost contact with the leader.
+    let despite = match judgement.known_leader {
+        Some(leader) if judgement.reasons.contains(&Reason::NoLeader) => {
+            format!(", but server {} is the leader", leader.node_id)
+        }
+        _ => String::new(),
+    };
     let verdict = match judgement.verdict {
         Verdict::Healthy if super::paging::has_gaps(nodes) => {
             "working, but not everyone can be paged"
         }
         Verdict::Healthy => "all is well",
-        Verdict::Degraded => &format!("degraded ({problems})"),
+        Verdict::Degraded => &format!("degraded ({problems}){despite}"),
         Verdict::Stalled => &format!("messages are not being committed ({problems})"),
         Verdict::Electing => "no leader yet",
         Verdict::NoLeader => "no leader, though a majority is up",

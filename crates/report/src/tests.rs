@@ -179,6 +179,17 @@ fn the_document_has_every_key_and_null_for_the_unknown() {
 }
 
 #[test]
+fn the_headline_names_the_leader_if_only_one_server_has_none() {
+    let mut nodes = [up(1, "follower"), up(2, "leader"), up(3, "follower")];
+    nodes[2].status.as_mut().unwrap().leader = None;
+    let text = table(&nodes, &judge(&nodes));
+    assert!(
+        text.starts_with("west: degraded (no_leader), but server 2 is the leader; 3 of 3"),
+        "{text}"
+    );
+}
+
+#[test]
 fn the_table_has_no_control_characters() {
     let nodes = [up(1, "follower"), up(2, "leader"), down(3)];
     let text = table(&nodes, &judge(&nodes));
