@@ -128,6 +128,12 @@ async fn write_timeline(
                 out.write_all(transcript.event(&event).as_bytes())?;
                 exported.events += 1;
             }
+            for seq in transcript.unknown_subjects(run) {
+                if let Some(subject) = acknowledged(client, id, seq).await {
+                    transcript
+                        .recall(&subject, author(&subject, other.as_ref(), &request.own_name));
+                }
+            }
             let author = author(run, other.as_ref(), &request.own_name);
             files.add(run, &mut transcript).await?;
             out.write_all(transcript.run(run, author).as_bytes())?;
@@ -312,6 +318,13 @@ async fn first(client: &Client, request: &ExportRequest) -> Result<Seq, ClientEr
         }
     }
     Ok(Seq::FIRST)
+}
+
+/// Reads an urgent message from before the export's start, with the text of a long alert after it.
+/// If that fails, the entry of its acknowledgement gives only its seq.
+async fn acknowledged(client: &Client, id: ConversationId, seq: Seq) -> Option<Run> {
+    let runs = client.history(id, SeqRange::new(seq, seq.next()), false).await.ok()?;
+    runs.into_iter().find(|run| run.first_seq == seq && !run.is_placeholder())
 }
 
 fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> &'a str {

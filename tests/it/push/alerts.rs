@@ -7,6 +7,7 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::ConversationId;
 use serde_json::json;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 over_every_store!(
     #[ignore = "slow: tests/all"]
@@ -86,6 +87,26 @@ fn an_identical_request_with_unlisted_alerts_pages_once_after_each_acknowledgeme
     }
     let transcript = pager.transcript();
     assert_eq!(transcript.matches("**pager**").count(), 5, "{transcript}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_export_quotes_an_acknowledged_alert_from_before_its_start() {
+    let mut pager = Pager::start(Stores::Embedded, 1);
+    let conversation = pager.room;
+    let seq = pager.bob.say(conversation, "watching").next();
+    pager.post("[FIRING] db1 is full");
+    pager.phone.wait_for_text("db1 is full");
+    let since = (jiff::Timestamp::now() + Duration::from_millis(1)).to_string();
+    let bob = pager.cluster.person("bob").known();
+    let export =
+        || texts(&bob.command("export", &["#ops", "--since", &since, "--format", "text"])).0;
+    assert!(!export().contains("db1"));
+    pager.bob.set(Attribute::Acknowledge { conversation, seq }).unwrap();
+    let line = wait_until(SOON, "the export has the acknowledgement", || {
+        export().lines().find(|line| line.contains("bob acknowledged")).map(str::to_owned)
+    });
+    assert!(line.contains("db1 is full") && line.contains("(pager, "), "{line}");
 }
 
 fn a_recovery_ends_only_the_page_with_its_description(stores: Stores) {

@@ -67,6 +67,20 @@ test("an export has each message of its time once, however the pages are cut", (
     );
   }));
 
+test("an acknowledgement quotes its message although that precedes the export", async () => {
+  const acknowledgements = [{ seq: 2n, name: "ann", atMs: BigInt(timeOf(1000)), isTaken: false }];
+  const acknowledge = (runs) => {
+    const last = runs.find(({ firstSeq }) => firstSeq === 1000n);
+    if (last) last.bodies[0].metadata = { acknowledgements };
+  };
+  const request = { fromMs: timeOf(1000) };
+  const text = await exported(1000, acknowledge, { ...request, format: "text" });
+  assert.match(text.lines[1], /ann acknowledged "text" \(bob, 1970-01-01T00:00:00.001Z\)$/);
+  const json = await exported(1000, acknowledge, request);
+  const [whole] = (await exported(2, () => {})).lines.slice(1);
+  assert.equal(JSON.parse(json.lines[0]).acknowledgements[0].id, JSON.parse(whole).id);
+});
+
 test("an export waits for a server that is behind, and is never silently incomplete", async () => {
   let pages = 0;
   assert.equal((await exported(100, (runs) => (++pages === 2 ? [] : runs))).count, 100);

@@ -13,7 +13,7 @@ use rustchat_chat::text::{colours, markup, printable, printable_json, printable_
 use rustchat_report::document::time;
 use rustchat_report::event_words::EventLine;
 use serde::Serialize;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Number of messages that are remembered so that replies can quote them.
@@ -65,8 +65,8 @@ pub struct Transcript {
     title: String,
     own_name: String,
     quotable: BTreeMap<MessageId, QuotedMessage>,
-    /// The messages in `quotable`, oldest first.
-    order: VecDeque<(Seq, MessageId)>,
+    /// The messages in `quotable`.
+    ids: BTreeMap<Seq, MessageId>,
     open: Option<OpenEntry>,
     has_topic: bool,
     /// Describes or links the files of the messages that follow.
@@ -121,7 +121,7 @@ impl Transcript {
             title: title.to_owned(),
             own_name: String::new(),
             quotable: BTreeMap::new(),
-            order: VecDeque::new(),
+            ids: BTreeMap::new(),
             open: None,
             has_topic: false,
             files: BTreeMap::new(),
@@ -201,16 +201,27 @@ impl Transcript {
             {
                 message.summary = summary(body);
             }
-            let author = author.to_owned();
-            // A long alert has its mention line as a message of its own.
-            let is_heading = body.metadata().urgency.is_some()
-                && text_of(body).is_some_and(Urgency::is_mention_line);
-            let next = run.bodies.get(offset as usize + 1).filter(|_| is_heading);
-            let quoted =
-                QuotedMessage { author, at_ms: run.at_ms, summary: summary(next.unwrap_or(body)) };
-            self.remember(run.first_seq + offset, run.id(offset), quoted);
+            self.remember(run, offset, body, author);
+        }
+        while self.ids.len() > REMEMBERED
+            && let Some((_, oldest)) = self.ids.pop_first()
+        {
+            self.quotable.remove(&oldest);
         }
         out
+    }
+
+    /// The messages that this run acknowledges, and that the transcript cannot quote.
+    pub(super) fn unknown_subjects(&self, run: &Run) -> BTreeSet<Seq> {
+        let acknowledgements = run.bodies.iter().flat_map(|body| &body.metadata().acknowledgements);
+        acknowledgements.map(|it| it.seq).filter(|seq| !self.ids.contains_key(seq)).collect()
+    }
+
+    /// Lets the next run quote the first message of this one, which gets no entry.
+    pub(super) fn recall(&mut self, run: &Run, author: &str) {
+        if let Some(body) = run.bodies.first() {
+            self.remember(run, 0, body, author);
+        }
     }
 
     fn outcome_as_note(&self, run: &Run, body: &Body, author: &str) -> Option<Body> {
@@ -315,8 +326,7 @@ impl Transcript {
     }
 
     fn id_at(&self, seq: Seq) -> Option<MessageId> {
-        let index = self.order.binary_search_by_key(&seq, |(seq, _)| *seq).ok()?;
-        self.order.get(index).map(|(_, id)| *id)
+        self.ids.get(&seq).copied()
     }
 
     /// The last line of an entry whose file was saved.
@@ -418,14 +428,15 @@ impl Transcript {
         }
     }
 
-    fn remember(&mut self, seq: Seq, id: MessageId, origin: QuotedMessage) {
-        self.quotable.insert(id, origin);
-        self.order.push_back((seq, id));
-        if self.order.len() > REMEMBERED
-            && let Some((_, oldest)) = self.order.pop_front()
-        {
-            self.quotable.remove(&oldest);
-        }
+    fn remember(&mut self, run: &Run, offset: u64, body: &Body, author: &str) {
+        // A long alert has its mention line as a message of its own.
+        let is_heading = body.metadata().urgency.is_some()
+            && text_of(body).is_some_and(Urgency::is_mention_line);
+        let next = run.bodies.get(offset as usize + 1).filter(|_| is_heading);
+        let summary = summary(next.unwrap_or(body));
+        let quoted = QuotedMessage { author: author.to_owned(), at_ms: run.at_ms, summary };
+        self.quotable.insert(run.id(offset), quoted);
+        self.ids.insert(run.first_seq + offset, run.id(offset));
     }
 }
 

@@ -46,17 +46,6 @@ async function describeFiles(source, entries) {
   await Promise.all(Array.from({ length: FILES_AT_ONCE }, work));
 }
 
-/** @type {(writer: Transcript | JsonLines, entries: Entry[], signal: AbortSignal) => Promise<string>} */
-async function writeInSlices(writer, entries, signal) {
-  let text = "";
-  const pace = pacer(signal);
-  for (const entry of entries) {
-    await pace();
-    text += writer.add(entry);
-  }
-  return text;
-}
-
 /**
  * @param {Chat} chat
  * @param {Conversation} conversation
@@ -86,6 +75,24 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
     if (format === "json") await describeFiles(source, entries);
     return entries;
   };
+  /** The texts from before the start that the export quotes. @type {string[]} */
+  const quotedKeys = [];
+  /** @param {Entry[]} entries */
+  const writeInSlices = async (entries) => {
+    let text = "";
+    const pace = pacer(reader.signal);
+    for (const entry of entries) {
+      await pace();
+      // An acknowledgement can refer to a message from before the export's start.
+      for (const { seq } of entry.message.metadata?.acknowledgements ?? []) {
+        const earlier = writer.knows(seq) ? [] : await source.acknowledged(seq);
+        for (const message of earlier) writer.remember({ message, author: authorOf(message) });
+        quotedKeys.push(...textKeys(earlier));
+      }
+      text += writer.add(entry);
+    }
+    return text;
+  };
 
   const deletedBefore = new Set(chat.model?.deleted);
   const pins = await source.pins();
@@ -96,7 +103,7 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   let size = 0;
   for await (const page of source.pages(fromMs, toMs)) {
     const messages = page.filter(({ atMs }) => fromMs <= atMs && atMs < toMs);
-    const part = toUtf8(await writeInSlices(writer, await entriesOf(messages), reader.signal));
+    const part = toUtf8(await writeInSlices(await entriesOf(messages)));
     reader.signal.throwIfAborted();
     size += part.length;
     if (size > MOST_BYTES)
@@ -113,7 +120,7 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   }
   /** An export can wait for minutes, and its file can be saved again later. */
   const contents = () => {
-    const all = [...textKeys(pins), ...keys];
+    const all = [...textKeys(pins), ...quotedKeys, ...keys];
     if (all.some((key) => chat.model?.deleted.has(key) && !deletedBefore.has(key)))
       throw new Error("one of these messages has just been deleted: export again");
     return concat(parts);

@@ -56,6 +56,16 @@ export class JsonLines {
     return objects.map(line).join("");
   }
 
+  /** Lets later entries name a message by its ID. @param {Entry} entry */
+  remember({ message }) {
+    this.#ids.set(message.seq, formatMessageId(message.id));
+  }
+
+  /** Whether entries can name this message. @param {bigint} seq */
+  knows(seq) {
+    return this.#ids.has(seq);
+  }
+
   /** @param {Entry} entry */
   add(entry) {
     const { id, kind, isChange, isDeleted, refersTo, seq, metadata } = entry.message;
@@ -71,7 +81,8 @@ export class JsonLines {
       seq: Number(one.seq),
       taken: one.isTaken,
     }));
-    this.#ids.set(seq, formatMessageId(id)).delete(seq - BigInt(REMEMBERED));
+    this.remember(entry);
+    this.#ids.delete(seq - BigInt(REMEMBERED));
     return line({
       acknowledgements: acknowledgements?.length ? acknowledgements : undefined,
       ...this.#object(entry, { ...reference, thread }),

@@ -68,6 +68,14 @@ export class ExportSource {
     return answer.fetchedFile?.part?.info;
   }
 
+  /** Reads an acknowledged message, and the next one, which has the text of a long alert. @param {bigint} seq */
+  async acknowledged(seq) {
+    const fetch = { conversation: this.#conversation.id, from: seq, to: seq + 1n };
+    const caveat = "Some acknowledged messages could not be read.";
+    const { history } = await this.#readIfAvailable({ fetch }, caveat);
+    return messagesOf(history?.runs ?? []).filter(({ isPlaceholder }) => !isPlaceholder);
+  }
+
   /**
    * Yields all messages between these times, and some around them.
    * @param {number} fromMs
@@ -172,6 +180,7 @@ export const localSource = ({ copy, read }, conversation) => ({
   fractionRead: 1,
   pins: () => readPins((frame) => read(frame).catch(() => ({})), conversation),
   fileOf: async () => undefined,
+  acknowledged: async () => [],
   async *pages() {
     const { messages = [] } = copy?.page(conversation) ?? conversation.timeline ?? {};
     const all = messages.flatMap((one) => [one, ...one.changes.values()]);

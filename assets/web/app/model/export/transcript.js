@@ -89,16 +89,27 @@ export class Transcript {
     let text;
     if (note === undefined) text = this.finish() + this.#message(message, author) + acknowledged;
     else text = acknowledged ? this.finish() + acknowledged : this.#note(message, author, note);
+    this.remember({ message, author });
+    this.#ids.delete(message.seq - BigInt(REMEMBERED));
+    if (this.#quotable.size > REMEMBERED) this.#quotable.delete(this.#oldest.next().value ?? "");
+    return text;
+  }
+
+  /** Lets later entries quote a message. @param {Entry} entry */
+  remember({ message, author }) {
     const subject = this.#subjectOf(message);
     const quoted = { author, atMs: message.atMs, summary: summary(message) };
     if (message.kind === Kind.EDIT && subject?.author === author) subject.summary = quoted.summary;
     const heading = this.#headingOf(message);
     if (heading) heading.summary = quoted.summary;
     this.#previous = message;
-    this.#ids.set(message.seq, message.id).delete(message.seq - BigInt(REMEMBERED));
+    this.#ids.set(message.seq, message.id);
     this.#quotable.set(message.key, quoted);
-    if (this.#quotable.size > REMEMBERED) this.#quotable.delete(this.#oldest.next().value ?? "");
-    return text;
+  }
+
+  /** Whether entries can quote this message. @param {bigint} seq */
+  knows(seq) {
+    return this.#ids.has(seq);
   }
 
   /** Returns the entry of the last notes, if that is still open. */
