@@ -490,6 +490,8 @@ pub const ENDPOINT_FIELD_BYTES: usize = 300;
 pub const PUSH_GAP_MS: u64 = 30_000;
 /// The time in which the daily limits count.
 pub const RINGING_WINDOW_MS: u64 = 86_400_000;
+/// How long after a restore or a recovery logins are told of its effects: a weekend and a day.
+pub(crate) const RESTORE_NOTICE_MS: u64 = 3 * 24 * 60 * 60 * 1000;
 /// How often an urgent message rings.
 pub const URGENT_ROUNDS: u32 = 15;
 /// People whom one urgent message calls. Each answer writes them all.

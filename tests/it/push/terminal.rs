@@ -1,7 +1,7 @@
 //! `rustchat ntfy`, `--urgent`, `--tail` and the chat screen, as their users run them.
 
 use super::{Answer, Phone, PushService, SOON, single};
-use crate::harness::{Cluster, Person, Terminal, ends};
+use crate::harness::{Cluster, Person, Terminal, ends, texts};
 use crate::released::V0_3_0;
 use serde_json::Value;
 
@@ -16,6 +16,36 @@ fn ntfy(person: &Person, words: &[&str]) -> Value {
 fn subscribe(service: &PushService, person: &Person, options: &[&str]) -> Phone {
     let answer = ntfy(person, &[&["subscribe", &service.url()], options].concat());
     service.topic(answer["topic"].as_str().unwrap())
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_restore_that_brings_back_an_ntfy_topic_tells_the_administrator_and_the_user() {
+    let service = PushService::start();
+    let mut cluster = single(service.serves(Cluster::setup()));
+    let [ann, bob] = ["ann", "bob"].map(|name| cluster.person(name));
+    ann.register();
+    bob.register();
+    subscribe(&service, &ann, &[]);
+    cluster.done(&["backup", "create", "--out", "night.backup"]);
+    subscribe(&service, &ann, &[]);
+    subscribe(&service, &bob, &[]);
+    cluster.kill(1);
+    let restored = cluster.node(1).restore("night.backup", &["--move-aside", "--successor"]);
+    ends(&restored, 0);
+    let (lines, _) = texts(&restored);
+    for part in ["Subscribed: ann\n", "undone: ann is paged again", "undone: bob has lost a push"] {
+        assert!(lines.contains(part), "{part}: {lines}");
+    }
+    cluster.up(1);
+    cluster.leader();
+    cluster.done(&["push", "resume"]);
+    let is_warned = |person: &Person| {
+        ends(&person.run(&["--send", "bob"], &["hello"]), 0).contains("your ntfy topic")
+    };
+    assert!(is_warned(&ann));
+    subscribe(&service, &ann, &[]);
+    assert!(!is_warned(&ann));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 
 use super::entries::commands;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::links::Trust;
+use rustchat_chat::links::{LinkFeatures, Trust};
 use rustchat_chat::push::Team;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_word;
@@ -67,6 +67,15 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
             names(active().filter(|user| user.awaits_password()))
         ));
     }
+    let subscribed = || active().filter(|user| state.subscriptions_of(user.id).next().is_some());
+    if subscribed().next().is_some() {
+        lines.push(format!(
+            "warning: push subscriptions and off-duty periods are as of {at}, so pages may go to a \
+             phone or an ntfy topic that its user has given up. Run `rustchat drill ROOM` to see \
+             who is reached. Subscribed: {}",
+            names(subscribed())
+        ));
+    }
     let paged = state.open_urgent().filter(|urgent| !urgent.is_drill);
     let senders: BTreeSet<_> =
         paged.filter_map(|urgent| state.owner(urgent.message.device)).collect();
@@ -76,6 +85,16 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
              whether they still need a response",
             names(senders.into_iter().filter_map(|sender| state.user(sender)))
         ));
+    }
+    // A newer cluster reports such users as soon as the link is up.
+    for link in state.links().filter(|link| !link.knows(LinkFeatures::ABSENT)) {
+        if state.shared_with(link.number).next().is_some() {
+            lines.push(format!(
+                "warning: if {} runs version 0.4.0 or older, its users who were removed from a room \
+                 after {at} are listed there again, but get no messages. Remove or invite them again",
+                link.alias
+            ));
+        }
     }
     for team in &state.teams().teams {
         lines.push(format!(
@@ -114,7 +133,10 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
     let was_distrusted = |id| old.link(id).is_some_and(|later| later.trust == Trust::Distrusted);
     for row in restored.rows() {
         match row {
-            Write::User(user) if restored.is_local(user.id) => lines.extend(of_user(old, &user)),
+            Write::User(user) if restored.is_local(user.id) => {
+                lines.extend(of_user(old, &user));
+                lines.extend(of_push(old, restored, &user));
+            }
             Write::Device(device) => lines.extend(of_device(old, restored, &device)),
             Write::Room(room) => lines.extend(of_room(old, &room)),
             Write::RoomMember(member) => lines.extend(of_member(old, restored, &member)),
@@ -203,6 +225,23 @@ fn of_user(old: &State, user: &User) -> Vec<String> {
     let factor = of_factor(later.account.factor.as_deref(), user.account.factor.as_deref());
     let changes = changes.map(|(_, what)| what).chain(factor.as_deref());
     changes.map(|what| format!("{name} {what}")).collect()
+}
+
+/// How the places to which a user is paged differ from the later ones. Their URLs are secret.
+fn of_push(old: &State, restored: &State, user: &User) -> Option<String> {
+    let urls = |state: &State| -> BTreeSet<String> {
+        state.subscriptions_of(user.id).map(|(_, it)| it.endpoint.url.0.clone()).collect()
+    };
+    let later = urls(old);
+    let now = urls(restored);
+    let what = if !now.is_subset(&later) {
+        "is paged again at a phone or ntfy topic that was replaced or turned off"
+    } else if now != later {
+        "has lost a push subscription, and must subscribe again"
+    } else {
+        return None;
+    };
+    Some(format!("{} {what}", user.name))
 }
 
 fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
@@ -342,6 +381,20 @@ mod tests {
             assert!(text.contains(part), "{part}: {text}");
         }
         assert!(access(&cluster(true), "noon").join("\n").contains("Registration is closed"));
+    }
+
+    #[test]
+    fn an_older_cluster_that_shares_a_room_is_named() {
+        let is_named = |state: &State| access(state, "noon").join("\n").contains("if east runs");
+        let mut state = cluster(false);
+        assert!(!is_named(&state));
+        let link = state.links().next().unwrap().clone();
+        let name = RoomName::exact("shared").ok();
+        let shared = vec![link.number];
+        state.load(Write::Room(Room { id: ConversationId(3), name, shared, ..Room::default() }));
+        assert!(is_named(&state));
+        state.load(Write::Link(Link { features: LinkFeatures::ABSENT, ..link }));
+        assert!(!is_named(&state));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::limits;
 use crate::push::command::{PushCommand, Report, Status};
 use crate::push::occasion::Occasion;
 use crate::push::responses::Responder;
-use crate::push::subscription::{Endpoint, Pushed, Subscription};
+use crate::push::subscription::{Endpoint, PushKind, Pushed, Subscription};
 use crate::push::unreached::{Cause, PagingWarning};
 use crate::push::urgent::set_once;
 use crate::refusal::Refusal;
@@ -123,6 +123,22 @@ impl State {
         self.forget_lost_push(changes, user);
         self.set_subscription(changes, device, None);
         Ok(())
+    }
+
+    /// The time of the last restore or recovery, while users should still be told of it.
+    pub fn recent_restore_ms(&self, now_ms: u64) -> Option<u64> {
+        let began_ms = self.meta.began_ms;
+        let is_recent = began_ms > 0 && now_ms.saturating_sub(began_ms) < limits::RESTORE_NOTICE_MS;
+        is_recent.then_some(began_ms)
+    }
+
+    /// Whether the user has an ntfy topic from before the last restore or recovery, which may have
+    /// undone its replacement. Unlike a browser, the ntfy app cannot notice that.
+    pub fn has_restored_topic(&self, user: UserId) -> bool {
+        self.subscriptions_of(user).any(|(_, subscription)| {
+            subscription.endpoint.kind == PushKind::Ntfy
+                && subscription.since_ms < self.meta.began_ms
+        })
     }
 
     /// The warning for a user who has turned push on, but whom it does not reach.

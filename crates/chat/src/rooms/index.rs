@@ -97,7 +97,7 @@ impl State {
     }
 
     /// The rooms of which this other cluster has a copy, in order of their IDs.
-    pub(crate) fn shared_with(&self, number: LinkNumber) -> impl Iterator<Item = &RoomState> {
+    pub fn shared_with(&self, number: LinkNumber) -> impl Iterator<Item = &RoomState> {
         let all = (number, ConversationId(0))..=(number, ConversationId(u64::MAX));
         self.room_index.shared.range(all).filter_map(|(_, id)| self.rooms.get(id))
     }

@@ -19,8 +19,6 @@ use std::ops::Bound;
 /// Maximum number of tokens in one `RPL_ISUPPORT`.
 const TOKENS_PER_LINE: usize = 13;
 const SUPPORTED: &str = "are supported by this server";
-/// How long after a restore or a recovery each login gets a notice: a weekend and a day.
-const RESTORE_NOTICE_MS: u64 = 3 * 24 * 60 * 60 * 1000;
 
 impl Translator {
     pub(super) fn welcome(&mut self, view: View<'_>) {
@@ -51,8 +49,7 @@ impl Translator {
 
     /// An IRC client keeps showing lost messages as sent, and cannot notice the restore itself.
     fn warn_of_restore(&mut self, view: View<'_>) {
-        let began_ms = view.state.meta().began_ms;
-        if began_ms > 0 && view.now_ms.saturating_sub(began_ms) < RESTORE_NOTICE_MS {
+        if let Some(began_ms) = view.state.recent_restore_ms(view.now_ms) {
             self.notice(&format!(
                 "the cluster was restored to an earlier state at {}: messages that were sent \
                  before then may be lost",

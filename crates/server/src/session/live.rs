@@ -126,6 +126,7 @@ impl Session {
             cursor,
         }));
         self.warn_of_lost_push(account.user);
+        self.warn_of_restored_topic(account.user);
         self.send_security();
         self.begin_presence(now);
     }

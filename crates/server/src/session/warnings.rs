@@ -12,6 +12,7 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::UserStatus;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{Ack, ClientFeatures, Reply};
 use std::collections::BTreeSet;
 
@@ -148,6 +149,24 @@ impl Session {
     pub(super) fn warn_of_lost_push(&mut self, user: UserId) {
         if let Some(warning) = self.context.state.read(|r| r.state.login_warning(user)) {
             self.warn_about_paging(&warning);
+        }
+    }
+
+    pub(super) fn warn_of_restored_topic(&mut self, user: UserId) {
+        let restored_ms = self.context.state.read(|r| {
+            let restored_ms = r.state.recent_restore_ms(r.state.meta().last_at_ms)?;
+            r.state.has_restored_topic(user).then_some(restored_ms)
+        });
+        if let Some(restored_ms) = restored_ms
+            && self.knows(ClientFeatures::WARNINGS)
+        {
+            let text = format!(
+                "the cluster was restored to an earlier state at {}, and your ntfy topic with it. \
+                 If you had changed the topic or turned ntfy off, do that again. To check that \
+                 pages reach you, run `rustchat ntfy test`",
+                rfc3339(restored_ms)
+            );
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
     }
 

@@ -62,7 +62,14 @@ impl Newcomer {
                 "use a copy of the directory that has it, or see docs/admin/lost-laptop.md";
             proposal.refusals.push(about(format!("its key needs keys/cluster.key: {advice}")));
         }
-        let is_own = Certificate::of(&inherited.settings) == Certificate::Own;
+        let certificate = Certificate::of(&inherited.settings);
+        let has_irc = inherited.settings.get("irc").is_some_and(|it| it.as_str() != Some("off"));
+        if has_irc && !matches!(certificate, Certificate::Acme | Certificate::Public) {
+            let text = "it gets a new certificate. IRC users who have pinned the old one cannot \
+                        connect until they take new settings from `rustchat irc add`";
+            proposal.warnings.push(about(text.to_owned()));
+        }
+        let is_own = certificate == Certificate::Own;
         if let (true, Some(file)) = (is_own, inherited.files.get_mut(&web_certificate_file())) {
             proposal.warnings.extend(own_certificate::extend(&cluster.dir, &node.host, file)?);
         }

@@ -164,6 +164,10 @@ pub(super) async fn start_first(host: &mut Host, with_backups: bool) -> Result<(
 pub(super) const ACCESS_REMINDER: &str = "warning: access that was revoked in the lost time is \
     valid again: see \"Revoke access again\" in docs/admin/recovery.md";
 
+pub(super) const PAGING_REMINDER: &str = "warning: alerts that are firing page again only when \
+    your monitoring repeats them, which can take hours: look at its own list of alerts now. Users \
+    must repeat their changes to push notifications from the lost time";
+
 pub(super) const FINAL_STEP: &str =
     "Check the certificates, and run the nightly backup on each server.";
 

@@ -100,6 +100,7 @@ pub(crate) async fn run(args: &RecoverArgs) -> Outcome {
     let end = rebuild::finish(&mut cluster, &all, Vec::new()).await.map_err(interrupted)?;
     if survivors.as_ref().is_some_and(Survivors::can_merge) {
         warn(rebuild::ACCESS_REMINDER);
+        warn(rebuild::PAGING_REMINDER);
     }
     Ok(end)
 }

@@ -99,6 +99,7 @@ pub(crate) async fn run(args: &RestoreArgs) -> Outcome {
         let left = left_to_do(&undone, &cluster.host(first)?.survey().await?, args);
         let end = rebuild::finish(&mut cluster, &node_ids, left).await?;
         warn(rebuild::ACCESS_REMINDER);
+        warn(rebuild::PAGING_REMINDER);
         cluster.host(first)?.execute(Request::RecordRepair(None)).await.map(|()| end)
     };
     Box::pin(execute).await.map_err(interrupted)
