@@ -126,6 +126,29 @@ fn a_limited_replay_has_the_newest_and_the_urgent_messages_and_says_what_it_left
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
+fn a_first_login_names_the_mention_that_it_leaves_out_and_a_post_keeps_it_unread() {
+    let (cluster, alice) = start(1);
+    let mut backlog = vec!["@alice are you back?"];
+    backlog.extend(["chatter"; 250]);
+    let bob = cluster.person("bob");
+    bob.send("#ops", &backlog);
+    bob.send("alice", &["hi"]);
+    let log_in = |device: &str| {
+        let token = add_token(&alice, &[device]);
+        let mut irc = Irc::log_in(address(&cluster, 1), "alice", &token, "draft/read-marker");
+        let notice = irc.expect("NOTICE #ops :Older");
+        assert!(notice.contains("mentions of alice among them: 1."), "{notice}");
+        irc
+    };
+    let mut phone = log_in("phone");
+    phone.send("PRIVMSG #ops :back now\nPRIVMSG bob :hello");
+    // Markers are applied in order, so this one shows that the room's has moved as far as it will.
+    phone.expect("MARKREAD bob timestamp=2");
+    log_in("laptop");
+}
+
+#[test]
 fn messages_are_the_same_in_irc_and_in_rustchat() {
     let (cluster, alice) = start(1);
     let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);

@@ -1,6 +1,7 @@
 //! The limit that a client can set on the replay of missed messages.
 
 use rustchat_chat::ids::{ConversationId, SeqRange};
+use std::collections::BTreeMap;
 
 /// Follows the username in `USER`, as in `alice/replay=50`. Every client has a setting for the
 /// username, and the choice needs no stored state.
@@ -8,10 +9,12 @@ const OPTION: &str = "/replay=";
 
 #[derive(Debug, Default)]
 pub(crate) struct Replay {
-    /// The most messages that are replayed in each conversation; `None` for all.
+    /// The most messages that the client wants replayed in each conversation.
     pub limit: Option<u64>,
-    /// What the limit has left out, until the client is told.
-    pub omitted: Vec<(ConversationId, SeqRange)>,
+    /// What this login's replay has left out.
+    pub omitted: BTreeMap<ConversationId, SeqRange>,
+    /// The client has been told of `omitted`.
+    pub is_reported: bool,
 }
 
 /// Splits a username into the name and the value of the replay option.

@@ -1,11 +1,11 @@
-//! Limits the replay of missed messages for a client that has asked for that, and tells it what was
-//! left out.
+//! Limits the replay of missed messages, and tells the client what was left out.
 
 use super::Translator;
 use crate::line::Line;
 use crate::model::update::Update;
 use crate::names;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::limits;
 use rustchat_chat::state::State;
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -19,10 +19,13 @@ impl Translator {
     }
 
     /// Advances the seqs after which the client's messages begin, so that no conversation replays more
-    /// than the limit. A conversation without a seq begins at the user's read marker.
+    /// than its limit. A conversation without a seq begins at the user's read marker.
     pub(super) fn limit_replay(&mut self, state: &State, have: &mut BTreeMap<ConversationId, Seq>) {
-        let Some(limit) = self.replay.limit else { return };
         for id in state.listed_after(self.user, Bound::Unbounded).map(|listed| listed.id()) {
+            // The session would shorten the backlog of such a room too, but without a notice.
+            let is_new_room = state.room(id).is_some() && !have.contains_key(&id);
+            let default = is_new_room.then_some(limits::ROOM_BACKLOG);
+            let Some(limit) = self.replay.limit.or(default) else { continue };
             let is_member = state.room(id).is_none_or(|room| room.role(self.user).is_present());
             let markers = state.markers(self.user, id).filter(|_| is_member);
             let Some((markers, visibility)) = markers.zip(state.visibility(self.user, id).ok())
@@ -34,7 +37,7 @@ impl Translator {
             let omitted = SeqRange::new(first, markers.last.saturating_sub(limit));
             if !omitted.is_empty() {
                 *received = omitted.to;
-                self.replay.omitted.push((id, omitted));
+                self.replay.omitted.insert(id, omitted);
             }
         }
     }
@@ -42,7 +45,10 @@ impl Translator {
     /// Queues the notices about what was left out, ahead of the replay. An urgent message that still
     /// waits for the user is replayed in any case.
     pub(super) fn report_omitted(&mut self, state: &State) {
-        for (id, seqs) in std::mem::take(&mut self.replay.omitted).into_iter().rev() {
+        if std::mem::replace(&mut self.replay.is_reported, true) {
+            return;
+        }
+        for (id, seqs) in self.replay.omitted.clone().into_iter().rev() {
             let awaited = state.urgent_in(self.user, id).into_iter().filter(|urgent| {
                 let own = urgent.recipient(self.user);
                 seqs.contains(urgent.seq) && own.is_some_and(|own| state.awaits(urgent, own))
@@ -56,27 +62,34 @@ impl Translator {
         }
     }
 
+    /// The unread mentions that this login's replay has left out, oldest first.
+    pub(super) fn omitted_mentions(&self, state: &State, id: ConversationId) -> Vec<Seq> {
+        let Some((room, omitted)) = state.room(id).zip(self.replay.omitted.get(&id)) else {
+            return Vec::new();
+        };
+        let unread = room.reader(self.user).map(|member| room.unread_mentions(member));
+        unread.into_iter().flatten().filter(|seq| omitted.contains(*seq)).collect()
+    }
+
     fn omission_notice(&self, state: &State, id: ConversationId, seqs: SeqRange) -> Option<Line> {
-        let (target, place, export, mentions) = match state.room(id) {
+        let (target, place, export) = match state.room(id) {
             Some(room) => {
-                let unread = room.unread_mentions(room.reader(self.user)?);
-                let mentions = unread.into_iter().filter(|seq| seqs.contains(*seq)).count();
                 let (channel, _) = self.shown(id)?;
                 let name = format!("'#{}'", room.row.name.as_ref()?.as_str());
-                (channel, format!("in {}", names::channel(room)), name, mentions)
+                (channel, format!("in {}", names::channel(room)), name)
             }
             None => {
                 let members = &state.conversation(id)?.row.members;
                 let other = members.iter().find(|it| **it != self.user).unwrap_or(&self.user);
                 let place = format!("with {}", self.nick_of(state, *other));
-                (self.nick.as_str(), place, state.name_of(*other), 0)
+                (self.nick.as_str(), place, state.name_of(*other))
             }
         };
         let count = seqs.to.next().since(seqs.from);
         // Clients highlight a line that has the nick.
-        let mentions = match mentions {
+        let mentions = match self.omitted_mentions(state, id).len() {
             0 => String::new(),
-            _ => format!(" Unread mentions of {} among them: {mentions}.", self.nick),
+            mentions => format!(" Unread mentions of {} among them: {mentions}.", self.nick),
         };
         let text = format!(
             "Older messages {place} that were not replayed: {count}, counting edits and reactions.\

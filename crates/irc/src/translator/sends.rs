@@ -92,7 +92,10 @@ impl Translator {
         };
         self.keepalive.has_new_messages = true;
         // Most clients report no read markers, so sending a message marks the conversation as read.
-        let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
+        // A mention that the client was not sent must stay unread.
+        let omitted = self.omitted_mentions(state, conversation);
+        let read = omitted.first().map_or(seq, |mention| mention.previous().min(seq));
+        let mark = MarkEntry { conversation, user: None, delivered: seq, read };
         self.send(Request::Mark(vec![mark]));
         let mut away = match to {
             Target::User(user) if user != self.user && draft.body.kind == BodyKind::Text => {
