@@ -7,6 +7,7 @@ use crate::machine::archive::failed;
 use crate::machine::installed::Machine;
 use crate::machine::toml_file;
 use crate::outcome::{Failure, Kind};
+use rustchat_chat::ids::LogIndex;
 use rustchat_wire::status::Status;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -54,7 +55,9 @@ impl Lineage {
 
     /// Whether a server that has data belongs to this cluster or a later generation of it.
     pub fn includes(&self, status: &Status) -> bool {
+        // A joining server knows the members before its first snapshot has arrived.
         status.members.is_empty()
+            || status.applied == LogIndex::default()
             || (status.cluster.to_string() == self.cluster_id
                 && status.generation >= self.generation)
     }
