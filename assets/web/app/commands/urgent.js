@@ -40,5 +40,6 @@ export async function calloff({ chat, model, here }) {
   const call = open.findLast(({ sender }) => sender === model.myName) ?? open.at(-1);
   if (!call) throw new Error("no urgent message of yours is open here");
   await callOff(chat, call);
-  return "The urgent message is called off.";
+  if (open.length === 1) return "The urgent message is called off.";
+  return `One urgent message is called off. Still paging here: ${open.length - 1}.`;
 }

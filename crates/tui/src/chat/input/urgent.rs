@@ -55,10 +55,15 @@ fn request_push(request: Push) -> Effect {
 }
 
 pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
-    let urgent = model.to_call_off().ok_or("You have no open urgent message here")?;
+    let mut open = model.cancellable();
+    let urgent = open.pop().ok_or("You have no open urgent message here")?;
     let attribute =
         Attribute::EndUrgent { conversation: urgent.conversation, seq: urgent.info.seq };
-    attributes::set(model, attribute, "Called off: it rings nobody again", effects)
+    let done = match open.len() {
+        0 => "Cancelled: it pages nobody again".to_owned(),
+        others => format!("Cancelled one urgent message. Still paging here: {others}"),
+    };
+    attributes::set(model, attribute, done, effects)
 }
 
 /// Runs `/push [test]`.

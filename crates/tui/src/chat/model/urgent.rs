@@ -129,8 +129,9 @@ impl Model {
         })
     }
 
-    /// The user's newest open message here. A moderator who has none gets somebody else's.
-    pub(crate) fn to_call_off(&self) -> Option<UrgentMessage<'_>> {
+    /// The open messages here that the user may cancel. `/calloff` takes the last: the user's own
+    /// newest one, or somebody else's for a moderator who has none.
+    pub(crate) fn cancellable(&self) -> Vec<UrgentMessage<'_>> {
         let is_own = |it: &UrgentMessage<'_>| {
             let message = it.chat.messages.by_id(it.info.message);
             message.map_or(it.info.sender == self.name, |message| Some(message.sender) == self.me)
@@ -140,6 +141,8 @@ impl Model {
                 && it.chat.may_be_target(it.info.seq)
                 && (is_own(it) || it.chat.role() >= Some(RoomRole::Moderator))
         };
-        self.urgent_here().into_iter().filter(may_end).max_by_key(is_own)
+        let mut open: Vec<_> = self.urgent_here().into_iter().filter(may_end).collect();
+        open.sort_by_key(is_own);
+        open
     }
 }

@@ -201,6 +201,16 @@ fn only_a_moderator_calls_off_the_message_of_another_and_their_own_comes_first()
 }
 
 #[test]
+fn cancelling_one_of_two_messages_says_that_the_other_still_pages() {
+    let mut b = bench(2);
+    report(&mut b, OPS, &[&urgent(ALICE, 1, &[3]), &urgent(ALICE, 2, &[3])]);
+    b.keys("/switch_ops enter /calloff enter");
+    let request = b.take_requested::<requests::SetAttribute>().pop().unwrap();
+    b.answer_to(&request, Ok(()));
+    shows(&b, "Still paging here: 1");
+}
+
+#[test]
 fn names_that_only_the_servers_resolve_are_left_to_them() {
     for text in ["bob, carol: help", "Max Li: help", "@Jürgen help"] {
         let mut b = bench(0);

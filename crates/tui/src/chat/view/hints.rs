@@ -228,7 +228,7 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Unfollow { number } => ("Unfollows the thread of", find(number, Usual::Last)),
         Call::Take => return with_urgent("Takes", model.to_take()?),
         Call::Ack { code: "" } => return with_urgent("Answers", model.to_acknowledge()?),
-        Call::EndUrgent => return with_urgent("Calls off", model.to_call_off()?),
+        Call::EndUrgent => return with_urgent("Calls off", model.cancellable().pop()?),
         Call::Url { number } => {
             return Some(format!("Copies {}", targets::link(model, number).ok()?));
         }
