@@ -340,6 +340,8 @@ fn a_link_survives_a_new_certificate_authority_once_its_key_is_pinned() {
     let key = east.fingerprint();
     let printed = west.fails(AUTH, &["link", "trust", &at, "--fingerprint", &key]);
     assert!(printed.contains("THE KEY HAS CHANGED") && printed.contains("link rekey"), "{printed}");
+    let printed = west.fails(AUTH, &["link", "trust", "east", "--fingerprint", &key]);
+    assert!(!printed.contains("has the key") && printed.contains("link rekey"), "{printed}");
     west.fails(USAGE, &["link", "rekey", "east"]);
     assert_ne!(west.link("east").unwrap()["fingerprint"], key);
 

@@ -55,6 +55,13 @@ async fn trust(server: &ServerHandle, request: &LinkRequest) -> Reply {
     let shown = format!("{} ({}) at {}", observed.name, observed.cluster, observed.address);
     match confirmed {
         Some(confirmed) if confirmed == key => {}
+        Some(other) if !has_answered && server.state.read(|r| is_pinned(&r.state, &observed)) => {
+            return Err(AdminError::forbidden(format!(
+                "{shown} does not answer with its pinned key {key}, and {other} is not trusted. \
+                 If its administrator confirms that they have replaced the key, pin the new one \
+                 with `rustchat link rekey`, and then repeat this command"
+            )));
+        }
         Some(other) => {
             let text = format!("{shown} has the key {key}, not {other}: it is not trusted");
             return Err(AdminError::forbidden(text));
@@ -72,6 +79,10 @@ async fn trust(server: &ServerHandle, request: &LinkRequest) -> Reply {
         )));
     }
     commit_trust(server, observed, has_answered, alias).await
+}
+
+fn is_pinned(chat: &Chat, observed: &ObserveCluster) -> bool {
+    chat.link(observed.cluster).is_some_and(|link| link.trust != Trust::Seen)
 }
 
 fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
