@@ -12,7 +12,7 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 pub struct Ntfy {
-    host: String,
+    pub host: String,
     pub client: HttpsClient,
     _process: Guard,
     home: TempDir,

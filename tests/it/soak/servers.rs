@@ -32,6 +32,8 @@ impl Servers {
         let cluster = ntfy
             .allow(Cluster::setup())
             .option("--urgent-interval", &format!("{}s", paging::ROUND.as_secs()))
+            // The pages exceed ntfy's default rate limit, which `status` would report.
+            .option("--push-unlimited", &ntfy.host)
             .variable("RUSTCHAT_LOG", "info")
             .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
             .variable("SLOW_FSYNC_HANG_DIR", hung_disks.path().to_str().unwrap())
