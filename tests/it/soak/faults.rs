@@ -3,6 +3,7 @@
 use super::DEADLINE;
 use super::servers::{ALL, SURVIVOR, Servers};
 use crate::harness::{ends, wait_until};
+use serde_json::Value;
 use std::time::Duration;
 
 #[derive(Clone, Copy, Debug)]
@@ -80,9 +81,18 @@ impl Fault {
         }
         // A server that rejoins has the whole history to copy.
         wait_until(4 * DEADLINE, &format!("the cluster recovers from {self:?}"), || {
-            servers.cluster.status_if_healthy()
+            has_recovered(servers).then_some(())
         });
     }
+}
+
+/// Whether `status` finds nothing wrong, except that the leader changes often, as it must here.
+fn has_recovered(servers: &Servers) -> bool {
+    let status = servers.cluster.status_json();
+    // `disk_low` is about the machine that runs the test.
+    let is_expected = |reason: &Value| reason == "flapping" || reason == "disk_low";
+    (status["verdict"] == "healthy" || status["verdict"] == "degraded")
+        && status["reasons"].as_array().unwrap().iter().all(is_expected)
 }
 
 /// Waits until another server leads, and lets the load run without the old leader.
