@@ -264,7 +264,7 @@ struct Tiff<F> {
 impl<'a> Tiff<Cursor<&'a mut [u8]>> {
     fn clear_slice(data: &'a mut [u8], clear: impl FnOnce(&mut Self) -> io::Result<()>) {
         // I/O within a slice cannot fail.
-        let _ = Self::clear(Cursor::new(data), clear);
+        drop(Self::clear(Cursor::new(data), clear));
     }
 }
 
