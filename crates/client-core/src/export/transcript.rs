@@ -432,7 +432,7 @@ impl Transcript {
         // A long alert has its mention line as a message of its own.
         let is_heading = body.metadata().urgency.is_some()
             && text_of(body).is_some_and(Urgency::is_mention_line);
-        let next = run.bodies.get(offset as usize + 1).filter(|_| is_heading);
+        let next = if is_heading { run.bodies.get(offset as usize + 1) } else { None };
         let summary = summary(next.unwrap_or(body));
         let quoted = QuotedMessage { author: author.to_owned(), at_ms: run.at_ms, summary };
         self.quotable.insert(run.id(offset), quoted);

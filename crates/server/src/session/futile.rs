@@ -64,7 +64,7 @@ pub(crate) struct Checked {
     pub edited: Vec<(u64, Option<Body>)>,
     /// The thread of a reply could not be read, so its followers may not be notified.
     pub has_unplaced_reply: bool,
-    /// What the deletions may leave behind.
+    /// Copies of the deleted data that may remain. The sender is warned of each.
     pub remnants: BTreeSet<Remnant>,
 }
 
