@@ -12,6 +12,11 @@ pub(crate) const COPY_SETTING: &str = "backup_copy";
 /// The settings with the address of a listener.
 pub(crate) const LISTENERS: [&str; 4] = ["web", "hooks", "irc", "admin"];
 
+/// Whether a setting is given, and is not `off`.
+pub(crate) fn is_on(settings: &Values, key: &str) -> bool {
+    settings.get(key).is_some_and(|it| it.as_str() != Some("off"))
+}
+
 pub(crate) fn dotted(table: toml::Table) -> Values {
     let mut values = Values::new();
     for (key, value) in table {

@@ -48,7 +48,7 @@ pub enum Certificate {
 impl Certificate {
     /// The choice that these settings amount to.
     pub(crate) fn of(settings: &Values) -> Self {
-        let is_on = |key: &str| settings.get(key).is_some_and(|it| it.as_str() != Some("off"));
+        let is_on = |key| crate::values::is_on(settings, key);
         let web = settings.get("web").and_then(|it| it.as_str()?.parse::<SocketAddr>().ok());
         match web {
             None => Self::Off,

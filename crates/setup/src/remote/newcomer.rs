@@ -63,7 +63,7 @@ impl Newcomer {
             proposal.refusals.push(about(format!("its key needs keys/cluster.key: {advice}")));
         }
         let certificate = Certificate::of(&inherited.settings);
-        let has_irc = inherited.settings.get("irc").is_some_and(|it| it.as_str() != Some("off"));
+        let has_irc = crate::values::is_on(&inherited.settings, "irc");
         if has_irc && !matches!(certificate, Certificate::Acme | Certificate::Public) {
             let text = "it gets a new certificate. IRC users who have pinned the old one cannot \
                         connect until they take new settings from `rustchat irc add`";
