@@ -58,6 +58,25 @@ fn a_first_message_to_the_former_nick_of_a_contact_gets_a_warning() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_message_to_a_nick_that_has_moved_between_contacts_gets_one_warning() {
+    let (cluster, _) = start(1);
+    let [mut dan, mut bob, mut ben] =
+        ["dan", "bob", "ben"].map(|nick| Irc::register(address(&cluster, 1), nick, ""));
+    dan.send("PRIVMSG bob :hello\nPRIVMSG ben :hello");
+    bob.expect(":hello");
+    ben.expect(":hello");
+    drop(dan);
+    cluster.done(&["user", "rename", "bob", "robert"]);
+    cluster.done(&["user", "rename", "ben", "bob"]);
+    let mut dan = Irc::log_in(address(&cluster, 1), "dan", "secret", "");
+    let mut ben = Irc::log_in(address(&cluster, 1), "bob", "secret", "");
+    dan.send("PRIVMSG bob :one\nPRIVMSG bob :two");
+    ben.expect(":two");
+    assert_eq!(unread(&mut dan).matches("The bob that you know is now robert").count(), 1);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_first_message_from_the_former_nick_of_a_contact_gets_a_warning() {
     let (cluster, _) = start(1);
     let register = |nick| Irc::register(address(&cluster, 1), nick, "");

@@ -136,9 +136,7 @@ impl Translator {
         };
         match found {
             Ok((to, target)) => {
-                if let Target::User(user) = to
-                    && !self.sends.pending.iter().any(|sent| sent.to == to)
-                {
+                if let Target::User(user) = to {
                     self.warn_of_reused_nick(state, user);
                 }
                 self.submit(to, Draft { target, ..draft }, view.now);

@@ -53,7 +53,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_chat::users::irc::ReplayGap;
 use rustchat_wire::message::{Reply, Request};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -128,6 +128,8 @@ pub struct Translator {
     /// The last page of each conversation, if it was full.
     pages: BTreeMap<ConversationId, PageEnds>,
     people: People,
+    /// The recipients whose reused nick this connection has warned of.
+    warned_of_nicks: BTreeSet<UserId>,
     calls: Calls,
     reactions: RecentReactions,
     replay: Replay,
@@ -162,6 +164,7 @@ impl Translator {
             read_times: BTreeMap::new(),
             pages: BTreeMap::new(),
             people: People::default(),
+            warned_of_nicks: BTreeSet::new(),
             calls: Calls::default(),
             reactions: RecentReactions::default(),
             replay: Replay::default(),

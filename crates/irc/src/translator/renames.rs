@@ -9,7 +9,7 @@ use crate::names;
 use rustchat_chat::event::Rename;
 use rustchat_chat::ids::{Seq, UserId};
 use rustchat_chat::messages::Run;
-use rustchat_chat::rows::UserStatus;
+use rustchat_chat::rows::{User, UserStatus};
 use rustchat_chat::state::State;
 
 impl Translator {
@@ -29,17 +29,26 @@ impl Translator {
         }
     }
 
-    /// Warns the sender of a first direct message if its nick may have belonged to one of the
-    /// sender's contacts. A client that was offline during the rename still uses that nick for the
-    /// contact.
+    /// Warns the sender of a direct message if its nick may have belonged to one of the sender's
+    /// contacts. A client that was offline during the rename still uses that nick for the contact.
     pub(super) fn warn_of_reused_nick(&mut self, state: &State, recipient: UserId) {
-        if state.direct(self.user, recipient).is_none()
-            && let Some(reason) = self.previous_owner(state, recipient)
+        let is_new = state.direct(self.user, recipient).is_none();
+        let reason = match is_new {
+            true => self.previous_owner(state, recipient),
+            // The sender may know the recipient only by an earlier name.
+            false => self.renamed_owner(state, recipient).filter(|_| was_renamed(state, recipient)),
+        };
+        if let Some(reason) = reason
+            && self.warned_of_nicks.insert(recipient)
         {
             let nick = self.nick_of(state, recipient);
+            let effect = if is_new {
+                "starts a new conversation with"
+            } else {
+                "goes to the user now called"
+            };
             self.notice(&format!(
-                "Your message starts a new conversation with {nick}. {reason}. If it was not meant \
-                 for this user, delete it."
+                "Your message {effect} {nick}. {reason}. If it was not meant for this user, delete it."
             ));
         }
     }
@@ -59,29 +68,45 @@ impl Translator {
     /// Says which other contact of the client's user had, or may have had, the nick of a user.
     fn previous_owner(&self, state: &State, user: UserId) -> Option<String> {
         let owner = state.user(user)?;
-        let contacts = || {
-            state.conversations_of(self.user).filter_map(|direct| {
-                let other = direct.row.members.iter().find(|id| ![self.user, user].contains(id))?;
-                Some((state.user(*other)?, direct.row.last_at_ms))
-            })
-        };
+        self.renamed_owner(state, user).or_else(|| {
+            // The former names of disabled and deleted users are not kept.
+            let may_have_left = self.other_contacts(state, user).any(|(contact, last_at_ms)| {
+                let has_newer_name =
+                    owner.registered_at_ms > last_at_ms || was_renamed(state, user);
+                !contact.is_active() && has_newer_name
+            });
+            may_have_left.then(|| "The nick may have belonged to a user who has left".to_owned())
+        })
+    }
+
+    /// Says which other contact had the nick of a user before a rename.
+    fn renamed_owner(&self, state: &State, user: UserId) -> Option<String> {
+        let owner = state.user(user)?;
         // A restored cluster has users with several cluster IDs, so their links are compared.
         let link_of = |user| state.link_of(user).map(|link| link.number);
-        let renamed = contacts().find(|(contact, _)| {
+        let (contact, _) = self.other_contacts(state, user).find(|(contact, _)| {
             contact.has_name()
                 && contact.account.former_names.iter().any(|name| name == owner.name.as_str())
                 && link_of(contact.id) == link_of(user)
-        });
-        if let Some((contact, _)) = renamed {
-            let [old, new] = [user, contact.id].map(|id| self.nick_of(state, id));
-            return Some(format!("The {old} that you know is now {new}"));
-        }
-        // The former names of disabled and deleted users are not kept.
-        let may_have_left = contacts().any(|(contact, last_at_ms)| {
-            let has_newer_name =
-                owner.registered_at_ms > last_at_ms || !owner.account.former_names.is_empty();
-            !contact.is_active() && has_newer_name
-        });
-        may_have_left.then(|| "The nick may have belonged to a user who has left".to_owned())
+        })?;
+        let [old, new] = [user, contact.id].map(|id| self.nick_of(state, id));
+        Some(format!("The {old} that you know is now {new}"))
     }
+
+    /// The client's contacts except `user`, each with the time of the last direct message.
+    fn other_contacts<'a>(
+        &self,
+        state: &'a State,
+        user: UserId,
+    ) -> impl Iterator<Item = (&'a User, u64)> + use<'a> {
+        let excluded = [self.user, user];
+        state.conversations_of(self.user).filter_map(move |direct| {
+            let other = direct.row.members.iter().find(|id| !excluded.contains(id))?;
+            Some((state.user(*other)?, direct.row.last_at_ms))
+        })
+    }
+}
+
+fn was_renamed(state: &State, user: UserId) -> bool {
+    state.user(user).is_some_and(|user| !user.account.former_names.is_empty())
 }
