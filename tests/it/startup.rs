@@ -157,6 +157,29 @@ fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
     wait_until(LEADER, "it leads again", || cluster.agreed());
 }
 
+/// A process whose disk hangs survives SIGKILL, and systemd starts the next one after some minutes.
+#[test]
+#[ignore = "slow: tests/all"]
+fn only_a_service_waits_for_data_that_another_process_holds() {
+    let mut cluster = Cluster::start(1);
+    cluster.leader();
+    cluster.signal(1, "STOP");
+    let home = cluster.home().to_owned();
+    let data = cluster.node(1).data.clone();
+    let conf = cluster.conf();
+    let words = ["--nodes", conf.to_str().unwrap(), "--data", data.to_str().unwrap()];
+
+    let by_hand = program(&home).arg("serve").args(words).output().unwrap();
+    assert_eq!(by_hand.status.code(), Some(78), "{by_hand:?}");
+    assert!(String::from_utf8_lossy(&by_hand.stderr).contains("used by another rustchat process"));
+
+    let mut service = Server::start(&home, &words);
+    service.says("used by another rustchat process");
+    cluster.kill(1);
+    service.says("leads in term");
+    service.ends_in_order();
+}
+
 /// A data directory behind a link to a disk that is not mounted, and paths that can never be one.
 #[test]
 #[ignore = "slow: tests/all"]

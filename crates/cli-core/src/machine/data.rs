@@ -100,6 +100,20 @@ pub fn find(running: &Effective, new: bool, rejoin: bool) -> Result<Data, Unread
     decide(&facts, embedded, usual)
 }
 
+/// Checks that no other process holds the embedded store.
+///
+/// # Errors
+///
+/// A process uses the data.
+pub fn check_released(running: &Effective) -> Result<(), Unready> {
+    if !is_embedded(running) {
+        return Ok(());
+    }
+    rustchat_store::embedded::check_unused(&running.data.value).map_err(|in_use| {
+        Unready::Late(format!("{in_use}. A process whose disk hangs exits when the disk responds"))
+    })
+}
+
 fn is_embedded(running: &Effective) -> bool {
     running.store.value == StoreUrl::Embedded
 }

@@ -95,6 +95,20 @@ pub(super) fn lock(dir: &Path) -> Result<Lock, StoreError> {
     }
 }
 
+/// Checks that no process holds the directory's lock. Changes nothing on disk.
+///
+/// # Errors
+/// `NotOurs` if a process uses the directory.
+pub fn check_unused(dir: &Path) -> Result<(), StoreError> {
+    // Opening the store reports any other problem with the file.
+    let Ok(file) = File::open(dir.join(LOCK)) else { return Ok(()) };
+    let lock = Lock(file);
+    match lock.0.try_lock() {
+        Err(TryLockError::WouldBlock) => Err(in_use(dir)),
+        _ => Ok(()),
+    }
+}
+
 /// Whether the directory contains any data of a server, complete or not.
 pub fn holds_data(dir: &Path) -> bool {
     [IDENTITY, GUARD, LOG].iter().any(|name| dir.join(name).exists())

@@ -51,7 +51,7 @@ mod write_buffer;
 
 pub use aside::list_aside;
 pub use copy_aside::copy_aside;
-pub use dir::{SPARE, bytes_to_copy, holds_data, move_aside};
+pub use dir::{SPARE, bytes_to_copy, check_unused, holds_data, move_aside};
 pub use inspect::open_stopped;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recover::LogAndState;

@@ -203,7 +203,15 @@ async fn prepare(
 ) -> Result<Option<(Data, Option<Arc<TlsIdentity>>)>, Failure> {
     let ServeArgs { new, rejoin, .. } = *args;
     let of_data = running.clone();
-    let find = move || data::find(&of_data, new, rejoin);
+    // A service manager gives up on a process that it cannot kill, and starts this one beside it.
+    // Anybody else has started a second server by mistake, and gets an error.
+    let is_service = start.manager.exists();
+    let find = move || {
+        if is_service {
+            data::check_released(&of_data)?;
+        }
+        data::find(&of_data, new, rejoin)
+    };
     let Some(data) = start.until("looking for the data", find).await? else { return Ok(None) };
     let had_data = !data.pristine;
     let of_keys = running.clone();

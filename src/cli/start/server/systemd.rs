@@ -36,6 +36,10 @@ impl Manager {
         Self { socket: variable("NOTIFY_SOCKET"), core: Notifier::new(watchdog) }
     }
 
+    pub(super) const fn exists(&self) -> bool {
+        self.socket.is_some()
+    }
+
     /// Reports the server's current state.
     pub(super) fn on_liveness(&mut self, liveness: &Liveness) {
         let now = Instant::now();
