@@ -504,6 +504,9 @@ pub const DAILY_URGENT: usize = 20;
 pub const ROOM_URGENT: usize = 16;
 /// Ended urgent messages of a conversation whose answers clients still get.
 pub const ENDED_URGENT: usize = 8;
+/// How long a webhook request waits for its post. Outlasts an election, and is shorter than the
+/// timeouts of senders.
+pub const HOOK_COMMIT_TIME: Duration = Duration::from_secs(5);
 /// Firing alerts that one webhook tracks. Each request rewrites the row that holds them.
 pub const FIRING_ALERTS: usize = 2048;
 /// Terms of one alert's description that are compared. Enough for a list of 200 hosts.

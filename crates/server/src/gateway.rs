@@ -101,21 +101,20 @@ impl Gateways<ClientListener> {
         Ok(Some(open))
     }
 
-    /// Closes new connections while `work` runs, so that their clients try another server at once.
-    pub(super) async fn refuse_during<T>(&self, work: impl Future<Output = T>) -> T {
-        tokio::select! {
-            done = work => done,
-            never = refuse(self.irc.as_ref()) => never,
-            never = refuse(self.hooks.as_ref()) => never,
-            never = refuse(self.web.as_ref()) => never,
+    /// Closes or reopens the ports. While they are closed, clients of a shared host name use its
+    /// other addresses.
+    pub(super) fn set_closed(&self, is_closed: bool) {
+        for listener in [&self.irc, &self.hooks, &self.web].into_iter().flatten() {
+            let port = listener.port();
+            let address = port.address();
+            match (port.set_closed(is_closed), is_closed) {
+                (true, true) => {
+                    tracing::warn!(%address, "gateway closed until this server recovers")
+                }
+                (true, false) => tracing::info!(%address, "gateway reopened"),
+                (false, _) => {}
+            }
         }
-    }
-}
-
-async fn refuse<T>(listener: Option<&ClientListener>) -> T {
-    let Some(listener) = listener else { return std::future::pending().await };
-    loop {
-        drop(listener.accept().await);
     }
 }
 

@@ -48,6 +48,7 @@ mod liveness;
 mod login_limits;
 mod open_store;
 mod placement;
+mod port;
 mod presence;
 mod propose;
 mod qr;

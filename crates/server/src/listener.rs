@@ -2,6 +2,7 @@
 
 use super::login_limits::queue::LoginQueue;
 use super::login_limits::{LoginPermit, PendingLogins};
+use super::port::Port;
 use rustchat_chat::limits;
 use rustchat_net::connection::{ConnError, FrameReader, FrameWriter, frames};
 use rustchat_net::listener::Listener;
@@ -27,17 +28,17 @@ const ACCEPT_RETRY_MAX: Duration = Duration::from_secs(1);
 const NEEDS_TLS: &str = "HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\n\
     connection: close\r\n\r\nThis port needs TLS: write https:// in place of http://.\n";
 
-/// The socket for clients. Stays open while the server waits for its database.
+/// A port for clients. It outlives the nodes of a server that waits for its database.
 #[derive(Clone)]
 pub(crate) struct ClientListener {
-    listener: Arc<Listener>,
+    port: Arc<Port>,
     tls: Option<tls::Server>,
     is_for_http: bool,
 }
 
 impl ClientListener {
     pub(crate) fn new(listener: Listener) -> Self {
-        Self { listener: Arc::new(listener), tls: None, is_for_http: false }
+        Self { port: Arc::new(Port::new(listener)), tls: None, is_for_http: false }
     }
 
     /// Adds TLS, if configured.
@@ -55,6 +56,10 @@ impl ClientListener {
         self.tls.as_ref()
     }
 
+    pub(crate) fn port(&self) -> &Port {
+        &self.port
+    }
+
     /// Performs the TLS handshake, if TLS is configured. The caller sets the timeout.
     ///
     /// # Errors
@@ -64,7 +69,7 @@ impl ClientListener {
         if !self.is_for_http || !begins_with_method(&mut stream).await? {
             return tls.accept(stream).await;
         }
-        if self.listener.address().ip().is_loopback() {
+        if self.port.address().ip().is_loopback() {
             return Ok(stream.into());
         }
         close_with(stream.into(), NEEDS_TLS).await?;
@@ -75,7 +80,7 @@ impl ClientListener {
     pub(crate) async fn accept(&self) -> (TcpStream, SocketAddr) {
         let mut wait = ACCEPT_RETRY;
         loop {
-            match self.listener.accept().await {
+            match self.port.accept().await {
                 Ok((stream, peer)) => {
                     limit_unsent_bytes(&stream);
                     return (stream, peer);

@@ -2,6 +2,7 @@
 //! Pure.
 
 use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
 use rustchat_wire::code::Role;
 use rustchat_wire::peer::Standing;
@@ -29,7 +30,7 @@ impl Dismissal {
         if status.draining {
             return Some(Self::Drained);
         }
-        let has_successor = status.positions.values().any(|other| other.serves);
+        let has_successor = has_successor(status);
         if status.is_slow && has_successor {
             return Some(Self::Slow);
         }
@@ -46,6 +47,19 @@ impl Dismissal {
             Self::Behind | Self::Slow => "this server is behind the others: use another one",
         }
     }
+}
+
+fn has_successor(status: &NodeStatus) -> bool {
+    status.positions.values().any(|other| other.serves)
+}
+
+/// Whether the gateways must be closed: this server would fail every webhook, and another one would
+/// not. `stuck_for` is the age of a status that has stopped changing. Closed gateways stay closed
+/// until the server is no longer behind.
+pub(crate) fn closes_gateways(status: &NodeStatus, stuck_for: Duration, are_closed: bool) -> bool {
+    let is_behind = status.lag.standing == Standing::Behind && has_successor(status);
+    stuck_for >= limits::HOOK_COMMIT_TIME
+        || is_behind && (are_closed || status.lag.time >= limits::HOOK_COMMIT_TIME)
 }
 
 /// Which server a client should use.
@@ -181,6 +195,26 @@ mod tests {
                 assert_eq!(counts.len(), usable, "{peers:?}: {counts:?}");
             }
         }
+    }
+
+    #[test]
+    fn gateways_close_only_if_webhooks_would_fail_here_and_succeed_elsewhere() {
+        let lagging = |seconds, serves| {
+            let other = PeerPosition { serves, ..PeerPosition::default() };
+            let mut status =
+                NodeStatus { positions: [(NodeId(2), other)].into(), ..NodeStatus::default() };
+            status.lag.time = Duration::from_secs(seconds);
+            status.lag.standing = Standing::Behind;
+            status
+        };
+        assert!(!closes_gateways(&lagging(4, true), Duration::ZERO, false));
+        assert!(closes_gateways(&lagging(5, true), Duration::ZERO, false));
+        assert!(closes_gateways(&lagging(2, true), Duration::ZERO, true));
+        assert!(!closes_gateways(&lagging(60, false), Duration::ZERO, true));
+
+        let slow = NodeStatus { is_slow: true, lag: Default::default(), ..lagging(0, true) };
+        assert!(!closes_gateways(&slow, Duration::from_secs(4), true));
+        assert!(closes_gateways(&slow, Duration::from_secs(5), false));
     }
 
     #[test]

@@ -269,8 +269,7 @@ impl Supervisor {
                     if self.responder.as_ref().is_some_and(Responder::is_poisoned) =>
                 {
                     tracing::error!(why, "poison entry: this server only reports its status now");
-                    let stopped = self.gateways.refuse_during(self.stop.cancelled());
-                    liveness::alive_during(&self.liveness, stopped).await;
+                    liveness::alive_during(&self.liveness, self.stop.cancelled()).await;
                     return Err(ServeError::Data(why));
                 }
                 served => {
@@ -302,7 +301,7 @@ impl Supervisor {
                 // Boxed, because it holds the whole opening of a database.
                 Box::pin(open(&self.config, true, &self.liveness)).await
             };
-            let again = liveness::alive_during(&self.liveness, self.gateways.refuse_during(again));
+            let again = liveness::alive_during(&self.liveness, again);
             let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
             match opened {
                 Ok(opened) => {
@@ -413,6 +412,7 @@ impl Supervisor {
         running.shut_down(password_thread).await;
         if let Some(responder) = &self.responder {
             responder.set_leader(leader_after(&node, self.config.node_id));
+            self.gateways.set_closed(true);
         }
         match reason {
             Some(StopReason::Disk(why)) if outage == Some(Reason::DiskFull) => {
@@ -645,7 +645,9 @@ impl Supervisor {
         }
         tasks.spawn(server.until_stop(integrity::watch(server.clone())));
         tasks.spawn(server.until_stop(watchers::disk(Arc::clone(&reporter))));
-        tasks.spawn(server.until_stop(watchers::dismissal(server.clone(), dismissal_sender)));
+        let dismissal =
+            watchers::dismissal(server.clone(), dismissal_sender, self.gateways.clone());
+        tasks.spawn(server.until_stop(dismissal));
         let discovery_config = DiscoveryConfig {
             port: config.discovery_port,
             addresses: config.links.clone(),

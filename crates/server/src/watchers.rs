@@ -1,8 +1,10 @@
 //! Background tasks of a server: they submit markers, answer discovery requests, record disk
 //! trouble, and notify sessions of drains, of lag and of a new leader.
 
+use super::gateway::Gateways;
 use super::handle::{ServerHandle, cluster_state};
-use super::placement::Dismissal;
+use super::listener::ClientListener;
+use super::placement::{Dismissal, closes_gateways};
 use super::read_markers::MarkerQueue;
 use super::status::{self, StatusReporter};
 use crate::history::History;
@@ -115,21 +117,30 @@ impl DiskProblems {
     }
 }
 
-/// Tells the sessions when the server sends its clients away, or accepts them again.
-pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Dismissal>>) {
+/// Tells the sessions when the server sends its clients away, or accepts them again. The gateways
+/// cannot redirect their clients, so they close instead.
+pub(super) async fn dismissal(
+    server: ServerHandle,
+    now: watch::Sender<Option<Dismissal>>,
+    gateways: Gateways<ClientListener>,
+) {
     /// In a cluster, the status changes many times in each of these intervals, unless the consensus
     /// thread is blocked, as by a frozen file system. A pause of the whole process is one interval.
     const INTERVAL: Duration = Duration::from_millis(500);
-    const STUCK_INTERVALS: u32 = 4;
+    const STUCK_AFTER: Duration = Duration::from_secs(2);
 
     let mut status = server.node.status();
     let mut unchanged = 0_u32;
+    let mut are_closed = false;
     loop {
         let why = {
             let status = status.borrow_and_update();
-            let is_stuck = unchanged >= STUCK_INTERVALS && status.live > status.voters / 2 + 1;
-            if is_stuck { Some(Dismissal::Slow) } else { Dismissal::of(&status) }
+            let is_dispensable = status.live > status.voters / 2 + 1;
+            let stuck_for = if is_dispensable { INTERVAL * unchanged } else { Duration::ZERO };
+            are_closed = closes_gateways(&status, stuck_for, are_closed);
+            if stuck_for >= STUCK_AFTER { Some(Dismissal::Slow) } else { Dismissal::of(&status) }
         };
+        gateways.set_closed(are_closed);
         let is_new = now.send_if_modified(|sent| std::mem::replace(sent, why) != why);
         if is_new && why.is_some_and(Dismissal::is_unhealthy) {
             tracing::warn!("this server is behind the others, and sends its clients to them");

@@ -7,6 +7,7 @@ mod ports;
 mod posts;
 mod senders;
 mod settings;
+mod stuck_server;
 
 use crate::harness::{ChatProcess, Cluster, wait_until};
 use crate::rooms::create;

@@ -25,8 +25,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 const EVENT_WINDOW: Duration = Duration::from_secs(300);
 /// Deduplication window for other requests. A job that runs every minute is posted every time.
 const CONTENT_WINDOW: Duration = Duration::from_secs(50);
-/// Outlasts an election, and is shorter than the timeouts of senders.
-const COMMIT_TIME: Duration = Duration::from_secs(5);
 /// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
 const READ_TIME: Duration = Duration::from_secs(3);
 const LONG_TEXT_NAME: &str = "message.txt";
@@ -66,7 +64,7 @@ pub(super) async fn publish(
         Key::Content(_) if file_bytes > limits::FILE_BYTES => EVENT_WINDOW,
         Key::Content(_) => CONTENT_WINDOW,
     });
-    let deadline = Instant::now() + COMMIT_TIME;
+    let deadline = Instant::now() + limits::HOOK_COMMIT_TIME;
     let command = timeout_at(deadline, command(hooks, hook, post, window));
     let command = command.await.map_err(|_| Rejection::NoMajority)??;
     let subject = command.as_ref().map_or(duplicates::subject(post.key), |it| it.subject);
@@ -153,7 +151,7 @@ async fn post_file(
         Outcome::Refused(why) => command.bodies.push(Body::text(note(*why))),
         Outcome::Posted => return Ok(()),
     }
-    let committed = commit_by(Instant::now() + COMMIT_TIME, hooks, &command).await;
+    let committed = commit_by(Instant::now() + limits::HOOK_COMMIT_TIME, hooks, &command).await;
     // A copy of the request may have been posted instead, with this upload or without it.
     if let Outcome::Complete(upload) = &outcome {
         hooks.uploads.cancel(upload);
@@ -245,10 +243,11 @@ async fn commit(hooks: &Hooks, post: &HookPost) -> Result<bool, Rejection> {
         return Err(Rejection::DiskFull);
     }
     let commands = [Command::Account(AccountCommand::HookPost(post.clone()))];
-    let outcome =
-        server.propose_until(&commands, COMMIT_TIME, |state| match state.hook_outcome(post) {
+    let outcome = server.propose_until(&commands, limits::HOOK_COMMIT_TIME, |state| {
+        match state.hook_outcome(post) {
             Some(outcome) => Some(outcome.map(|()| true)),
             None => state.is_preceded(post).then_some(Ok(false)),
-        });
+        }
+    });
     Ok(outcome.await.ok_or(Rejection::NoMajority)??)
 }

@@ -1,0 +1,46 @@
+//! A sender with one URL, whose host name has the addresses of all servers.
+
+use super::{Hooked, PORT, SOON};
+use crate::harness::{Cluster, wait_until};
+use crate::support::slow_fsync;
+use std::net::TcpStream;
+use std::process::Command;
+use tempfile::TempDir;
+
+/// Posts with the manual's command while the disk of the first address hangs.
+fn post_past_a_hung_disk(leader: u32) {
+    let hung = TempDir::new().unwrap();
+    let cluster = Cluster::setup()
+        .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
+        .variable("SLOW_FSYNC_HANG_DIR", hung.path().to_str().unwrap())
+        .of(3);
+    let mut hooked = Hooked::start(cluster);
+    hooked.cluster.make_leader(leader);
+    hooked.cluster.same_state();
+    std::fs::write(hung.path().join(hooked.cluster.node(1).pid().to_string()), "").unwrap();
+
+    let hosts = [1, 2, 3].map(|id| hooked.cluster.host(id).to_string()).join(",");
+    let curl = Command::new("curl")
+        .args(["-q", "--retry", "5", "--fail-with-body", "-d", "disk full", "--noproxy", "*"])
+        .args(["--resolve", &format!("chat.example:{PORT}:{hosts}")])
+        .arg(format!("http://chat.example:{PORT}{}", hooked.path))
+        .output()
+        .unwrap();
+    assert!(curl.status.success(), "{curl:?}");
+
+    drop(hung);
+    wait_until(SOON, "the port is open again", || TcpStream::connect(hooked.address(1)).ok());
+    assert_eq!(hooked.texts(1), ["disk full"]);
+}
+
+#[test]
+#[ignore = "needs curl: tests/all"]
+fn a_sender_gets_past_a_leader_whose_disk_hangs() {
+    post_past_a_hung_disk(1);
+}
+
+#[test]
+#[ignore = "needs curl: tests/all"]
+fn a_sender_gets_past_a_follower_whose_disk_hangs() {
+    post_past_a_hung_disk(2);
+}
