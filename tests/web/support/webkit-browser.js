@@ -43,7 +43,11 @@ function openWindow(context) {
     commands[name](...values);
   });
   view.connect("resource-load-started", (_, resource) => emit("request", resource.uri));
-  view.connect("web-process-terminated", () => emit("pageerror", "its process has ended"));
+  view.connect("web-process-terminated", (_, reason) => {
+    // No test gets the events of a window that has no handle yet.
+    console.warn(`a web process has ended, reason ${reason}`);
+    emit("pageerror", "its process has ended");
+  });
   view.connect("close", () => window.destroy());
   window.show_all();
   view.grab_focus();

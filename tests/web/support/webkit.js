@@ -105,8 +105,9 @@ export class WebKit {
       signal: AbortSignal.timeout(2 * DEADLINE_MS),
     }).catch((error) => assert.fail(`${command}: ${error}\n${this.#log}`));
     const { value } = await response.json();
-    if (!response.ok) throw new Error(`${command}: ${value.error}: ${value.message}`);
-    return value;
+    if (response.ok) return value;
+    // The driver gives no reason when it loses the browser.
+    throw new Error(`${command}: ${value.error}: ${value.message || this.#log}`);
   }
 
   /** Commands take turns, since WebDriver has one current window. */
