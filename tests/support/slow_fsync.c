@@ -4,7 +4,8 @@
    and fdatasync; the other calls are covered in case that changes. A program that is linked
    statically, or makes raw system calls, is not slowed.
 
-   Syncs also hang while the directory SLOW_FSYNC_HANG_DIR has a file named after the process ID. */
+   Syncs also hang while the directory SLOW_FSYNC_HANG_DIR has a file named after the process ID.
+   With SLOW_FSYNC_HANG_WRITES, so do writes to files, as on a frozen file system. */
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -12,12 +13,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/types.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
 static struct timespec delay;
 static char hang_file[4096];
+static int hangs_writes;
 
 __attribute__((constructor)) static void read_delay(void) {
     const char *text = getenv("SLOW_FSYNC_US");
@@ -27,6 +31,12 @@ __attribute__((constructor)) static void read_delay(void) {
     const char *dir = getenv("SLOW_FSYNC_HANG_DIR");
     if (dir)
         snprintf(hang_file, sizeof hang_file, "%s/%d", dir, (int)getpid());
+    hangs_writes = getenv("SLOW_FSYNC_HANG_WRITES") != NULL;
+}
+
+static void hang(void) {
+    while (hang_file[0] && access(hang_file, F_OK) == 0)
+        usleep(20000);
 }
 
 /* Preserves errno. */
@@ -35,13 +45,25 @@ static void wait_for_disk(void) {
     struct timespec left = delay;
     while (nanosleep(&left, &left) == -1 && errno == EINTR) {
     }
-    while (hang_file[0] && access(hang_file, F_OK) == 0)
-        usleep(20000);
+    hang();
     errno = before;
 }
 
-/* The real function. Looked up on every call, which is negligible next to the delay. */
-#define REAL(type, name, ...) ((type(*)(__VA_ARGS__))dlsym(RTLD_NEXT, name))
+/* Spares the standard streams, since a log is usually on another disk. */
+static void wait_to_write(int fd) {
+    struct stat file;
+    if (hangs_writes && fd > STDERR_FILENO && fstat(fd, &file) == 0 && S_ISREG(file.st_mode))
+        hang();
+}
+
+/* The real function, looked up once by each thread. */
+#define REAL(type, name, ...)                          \
+    ({                                                 \
+        static __thread void *real;                    \
+        if (!real)                                     \
+            real = dlsym(RTLD_NEXT, name);             \
+        (type(*)(__VA_ARGS__)) real;                   \
+    })
 
 int fsync(int fd) {
     wait_for_disk();
@@ -62,4 +84,19 @@ int msync(void *from, size_t bytes, int flags) {
     if (flags & MS_SYNC)
         wait_for_disk();
     return REAL(int, "msync", void *, size_t, int)(from, bytes, flags);
+}
+
+ssize_t write(int fd, const void *from, size_t bytes) {
+    wait_to_write(fd);
+    return REAL(ssize_t, "write", int, const void *, size_t)(fd, from, bytes);
+}
+
+ssize_t writev(int fd, const struct iovec *parts, int count) {
+    wait_to_write(fd);
+    return REAL(ssize_t, "writev", int, const struct iovec *, int)(fd, parts, count);
+}
+
+ssize_t pwrite64(int fd, const void *from, size_t bytes, off64_t at) {
+    wait_to_write(fd);
+    return REAL(ssize_t, "pwrite64", int, const void *, size_t, off64_t)(fd, from, bytes, at);
 }

@@ -13,6 +13,7 @@ fn post_past_a_hung_disk(leader: u32) {
     let cluster = Cluster::setup()
         .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
         .variable("SLOW_FSYNC_HANG_DIR", hung.path().to_str().unwrap())
+        .variable("SLOW_FSYNC_HANG_WRITES", "1")
         .of(3);
     let mut hooked = Hooked::start(cluster);
     hooked.cluster.make_leader(leader);
@@ -20,17 +21,24 @@ fn post_past_a_hung_disk(leader: u32) {
     std::fs::write(hung.path().join(hooked.cluster.node(1).pid().to_string()), "").unwrap();
 
     let hosts = [1, 2, 3].map(|id| hooked.cluster.host(id).to_string()).join(",");
-    let curl = Command::new("curl")
-        .args(["-q", "--retry", "5", "--fail-with-body", "-d", "disk full", "--noproxy", "*"])
-        .args(["--resolve", &format!("chat.example:{PORT}:{hosts}")])
-        .arg(format!("http://chat.example:{PORT}{}", hooked.path))
-        .output()
-        .unwrap();
-    assert!(curl.status.success(), "{curl:?}");
+    let mut posted = Vec::new();
+    // The server keeps posting until its write buffers are full.
+    wait_until(4 * SOON, "the port is closed", || {
+        let text = format!("disk {} is full", posted.len());
+        let curl = Command::new("curl")
+            .args(["-q", "--retry", "5", "--fail-with-body", "-d", &text, "--noproxy", "*"])
+            .args(["--resolve", &format!("chat.example:{PORT}:{hosts}")])
+            .arg(format!("http://chat.example:{PORT}{}", hooked.path))
+            .output()
+            .unwrap();
+        assert!(curl.status.success(), "{curl:?}");
+        posted.push(text);
+        TcpStream::connect(hooked.address(1)).err()
+    });
 
     drop(hung);
     wait_until(SOON, "the port is open again", || TcpStream::connect(hooked.address(1)).ok());
-    assert_eq!(hooked.texts(1), ["disk full"]);
+    assert_eq!(hooked.texts(1), posted);
 }
 
 #[test]
