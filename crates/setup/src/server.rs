@@ -112,7 +112,7 @@ pub(crate) fn settings(values: &Values) -> String {
             None => format!("{line}\n"),
         }
     };
-    include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
+    include_str!("../assets/rustchat.toml").lines().map(line).collect()
 }
 
 /// Lets the service write to a data directory outside its own.

@@ -87,6 +87,19 @@ fn nothing_imports_the_adapter_but_its_exports_and_its_tests() {
     none("use rustchat-client-core instead", broken);
 }
 
+/// `cargo package` takes only a crate's own directory.
+#[test]
+fn no_crate_includes_a_file_outside_its_directory() {
+    let mut broken = Vec::new();
+    for file in files("crates", ".rs") {
+        // From `crates/NAME/src/lib.rs`, one step leads to the crate's directory.
+        let steps_inside = file.name.split('/').count() - 3;
+        let outside = format!("!(\"{}", "../".repeat(steps_inside + 1));
+        broken.extend(uses_of(&[file], &[&outside]));
+    }
+    none("add a symbolic link to the crate, and include that", broken);
+}
+
 #[test]
 fn libraries_that_shape_the_code_stay_in_their_crate() {
     let all = dependencies("dependencies");

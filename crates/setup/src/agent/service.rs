@@ -19,14 +19,14 @@ use tokio::process::Command;
 /// The package has its units here, too, so that it can take this installation over.
 const UNIT_DIR: &str = "/usr/lib/systemd/system";
 const UNITS: [(&str, &str); 3] = [
-    (SERVICE, include_str!("../../../../assets/rustchat.service")),
-    (BACKUP_SERVICE, include_str!("../../../../assets/rustchat-backup.service")),
-    (BACKUP_TIMER, include_str!("../../../../assets/rustchat-backup.timer")),
+    (SERVICE, include_str!("../../assets/rustchat.service")),
+    (BACKUP_SERVICE, include_str!("../../assets/rustchat-backup.service")),
+    (BACKUP_TIMER, include_str!("../../assets/rustchat-backup.timer")),
 ];
 /// Creates the user and the directories. It needs nothing of Debian.
-const CONFIGURE: &str = include_str!("../../../../assets/packaging/debian/postinst");
+const CONFIGURE: &str = include_str!("../../assets/postinst");
 const NEEDRESTART_FILE: &str = "/etc/needrestart/conf.d/rustchat.conf";
-const NEEDRESTART: &str = include_str!("../../../../assets/needrestart.conf");
+const NEEDRESTART: &str = include_str!("../../assets/needrestart.conf");
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fails with the program's errors. Its input stays open for as long as the agent waits for it.
