@@ -4,7 +4,7 @@
 import { clock, disk } from "../support/fake-browser.js";
 
 import assert from "node:assert/strict";
-import { beforeEach, test } from "node:test";
+import { beforeEach, mock, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../assets/web/app/client/client.js";
 import { storeContent } from "../../../assets/web/app/client/contents.js";
@@ -77,6 +77,7 @@ class Simulation {
   async step() {
     if (!this.#session) this.#connect();
     clock.ms += STEP_MS;
+    mock.timers.tick(STEP_MS);
     this.#session.sender?.tick();
     for (const connection of this.cluster.connections) {
       if (this.#random(connection.isClosed ? 20 : 2) === 0) this.cluster.serve(connection);
@@ -114,6 +115,8 @@ function reset() {
 }
 
 beforeEach(reset);
+// An upload pauses before it tries again, which must take simulated time.
+mock.timers.enable({ apis: ["setTimeout"] });
 
 test("messages arrive once and in order through crashes, failed writes and lost frames", () =>
   forSeeds(40, async (random) => {
