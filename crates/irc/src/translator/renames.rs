@@ -36,7 +36,8 @@ impl Translator {
         let reason = match is_new {
             true => self.previous_owner(state, recipient),
             // The sender may know the recipient only by an earlier name.
-            false => self.renamed_owner(state, recipient).filter(|_| was_renamed(state, recipient)),
+            false if was_renamed(state, recipient) => self.renamed_owner(state, recipient),
+            false => None,
         };
         if let Some(reason) = reason
             && self.warned_of_nicks.insert(recipient)
