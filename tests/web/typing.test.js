@@ -52,6 +52,8 @@ function pointsIn(area, avoided) {
     const { left, top, width, height } = element.getBoundingClientRect();
     const [x, y] = [left + width / 2, top + height / 2];
     const name = element.getAttribute("name") ?? element.textContent;
+    // In that dialog, a sentence is the name of the room, and Enter creates it.
+    if (name.includes("New room")) return [];
     return element.contains(document.elementFromPoint(x, y)) ? { x, y, name } : [];
   });
 }

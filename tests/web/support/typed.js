@@ -20,12 +20,8 @@ async function recordChanges({ Connection: { prototype }, load }) {
     const { setAttribute, revoke, changeRoom } = frame;
     const mark = setAttribute?.attribute.unreadMark;
     // Reading ends an unread mark, and the dialog for a phone revokes its unused link when it
-    // closes. The servers refuse a sentence as the name of a room.
-    if (
-      (mark ? mark.first : setAttribute) ||
-      String(revoke?.device) === device ||
-      (changeRoom && !changeRoom.action.create)
-    )
+    // closes.
+    if ((mark ? mark.first : setAttribute) || String(revoke?.device) === device || changeRoom)
       window.changes.push(Object.keys(frame)[0]);
     send.call(this, frame);
   };
