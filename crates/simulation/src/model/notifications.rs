@@ -285,8 +285,9 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
         let since = since.max(push.level_changed(person, *id)).max(away.index).max(mute.index);
         let since_ms = since_ms.max(away.until_ms).max(mute.until_ms);
         let stay = conversation.room.as_ref().and_then(|room| room.reader(person));
-        // An invitation is owed only until it is accepted.
-        let after = stay.map_or(0, |it| it.joined - u64::from(!conversation.has_member(person)));
+        // An invitation is owed only until it is accepted. Another cluster may invite a member again.
+        let is_member = conversation.has_member(person);
+        let after = stay.map_or(0, |it| it.joined - u64::from(!is_member));
         let recent = conversation
             .messages
             .iter()
@@ -296,6 +297,7 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
             let page = push.pages.all.get(&message.place());
             page.is_none_or(|page| !page.recipients.contains_key(&person))
                 && !conversation.unsure_mentions.contains(&(message.seq, person))
+                && (message.kind == Kind::Text || !is_member)
                 && message.at_ms >= since_ms
                 && !history.losses.affect(message)
                 && notifies(history, conversation, message, person, u64::MAX)
