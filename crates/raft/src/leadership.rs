@@ -16,6 +16,7 @@ use tokio::time::Instant;
 const RECENT: Duration = Duration::from_secs(15 * 60);
 /// At most this many recent changes are counted.
 const MAX_RECENT_CHANGES: usize = 256;
+const NO_LONGER_LEADS: &str = "this server no longer leads";
 
 /// Inputs that [`NodeStatus`] does not have.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +27,8 @@ pub(super) struct LeaderFacts {
     pub silence: Option<Duration>,
     /// The process of the last leader has ended.
     pub has_ended: bool,
+    /// This node is shutting down.
+    pub is_stopping: bool,
     /// Why there is no leader, if there is none.
     pub why: Cause,
     /// Why this node campaigned for its term, if it did.
@@ -73,12 +76,9 @@ impl LeaderHistory {
         let mut events = Vec::new();
         let leads = status.role == Role::Leader;
         if self.led && !leads {
-            let term = status.term;
-            let text = "this server no longer leads";
-            let cause = self.why_stepped_down(status);
-            events.push(
-                EventBuilder::new(term, EventKind::SteppedDown).cause(Some(cause)).text(text),
-            );
+            let event = EventBuilder::new(status.term, EventKind::SteppedDown);
+            let cause = self.why_stepped_down(status, facts);
+            events.push(event.cause(Some(cause)).text(NO_LONGER_LEADS));
         }
         // A leader without a majority does not count.
         let current = status.leader.filter(|node_id| *node_id != own || status.leads_with_quorum);
@@ -188,7 +188,9 @@ impl LeaderHistory {
         self.since = Some(now.checked_sub(silence).unwrap_or(now));
         let cause = match self.transferred_term {
             Some(transferred) if transferred == term => Cause::Transfer,
-            _ if node_id == own && facts.why != Cause::SlowLeader => self.why_stepped_down(status),
+            _ if node_id == own && facts.why != Cause::SlowLeader => {
+                self.why_stepped_down(status, facts)
+            }
             _ => facts.why,
         };
         let ago = millis(silence);
@@ -196,8 +198,10 @@ impl LeaderHistory {
         self.lost = Some(LastLeader { node_id, term, lost_at_ms, cause: cause.into() });
         let text = if cause == Cause::SlowLeader {
             format!("server {node_id} commits much more slowly than the others can")
-        } else if node_id == own {
+        } else if node_id == own && cause == Cause::QuorumAckLost {
             format!("no majority has answered this server for {ago} ms")
+        } else if node_id == own {
+            NO_LONGER_LEADS.to_owned()
         } else if facts.has_ended {
             format!("the port of server {node_id} is closed: its process has ended")
         } else {
@@ -208,12 +212,13 @@ impl LeaderHistory {
     }
 
     /// Why this node lost leadership.
-    fn why_stepped_down(&self, status: &NodeStatus) -> Cause {
+    fn why_stepped_down(&self, status: &NodeStatus, facts: LeaderFacts) -> Cause {
         match (self.leader, self.transferred_term) {
             (Some(Tenure { term, .. }), Some(transferred)) if transferred == term => {
                 Cause::Transfer
             }
             (Some(Tenure { term, .. }), _) if status.term > term => Cause::NewerTerm,
+            _ if facts.is_stopping => Cause::LeaderStopped,
             _ => Cause::QuorumAckLost,
         }
     }
@@ -251,6 +256,7 @@ mod tests {
             now_ms: 100_000,
             silence: Some(Duration::from_millis(silence_ms)),
             has_ended: false,
+            is_stopping: false,
             why: Cause::ConnectionLost,
             campaigned: Some(Cause::ConnectionLost),
         }

@@ -257,6 +257,7 @@ fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) 
         now_ms: now_ms(),
         silence: ctx.consensus.elections.leader_silence(),
         has_ended: last_leader.is_some_and(|leader| ctx.consensus.leader_has_ended(leader)),
+        is_stopping: ctx.stop.reason().is_some(),
         why: ctx.consensus.why_no_leader(),
         campaigned: events.campaigned(now.term),
     };

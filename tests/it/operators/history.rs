@@ -58,3 +58,16 @@ fn events_survive_a_restart_of_all_servers() {
     let printed = cluster.fails(75, &["status", "--wait", "healthy", "--within", "1s"]);
     assert!(printed.contains("voter_down"), "it says why: {printed}");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_orderly_stop_of_a_single_server_is_not_blamed_on_the_majority() {
+    let mut cluster = Cluster::start(1);
+    cluster.healthy();
+    cluster.signal(1, "TERM");
+    cluster.node(1).ended(SOON);
+    cluster.up(1);
+    cluster.healthy();
+    let all = cluster.done(&["events", "--since", "1h"]);
+    assert!(!all.contains("quorum_ack_lost") && !all.contains("no majority"), "{all}");
+}
