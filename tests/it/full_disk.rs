@@ -4,6 +4,7 @@
 use crate::harness::{Cluster, Person, ends, inside, noise, wait_until};
 use crate::irc::{self, socket::Irc};
 use rustchat_store::disk::Disk;
+use std::net::TcpStream;
 use std::path::Path;
 use std::time::Duration;
 
@@ -97,7 +98,9 @@ fn a_write_that_finds_no_space_ends_no_server() {
     let mut cluster = Cluster::of(1);
     let data = cluster.node(1).data.clone();
     mount(&data, 1000);
-    cluster.up(1);
+    let hooks = format!("{}:7443", cluster.host(1));
+    let accepts_webhooks = || TcpStream::connect(&hooks).is_ok();
+    cluster.node(1).start(&["--hooks", &hooks]);
     cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
@@ -119,8 +122,12 @@ fn a_write_that_finds_no_space_ends_no_server() {
             is_full(&cluster).then_some(())
         });
         let has_failed = cluster.status()[0].role == "down";
+        if has_failed {
+            wait_until(SOON, "the gateway closes", || (!accepts_webhooks()).then_some(()));
+        }
         resize(&data, disk.total);
         assert_eq!(sending.ended(LONG).len(), lines.len());
+        wait_until(SOON, "the gateway is open", || accepts_webhooks().then_some(()));
         sent.extend(lines);
         has_failed.then_some(())
     });
