@@ -8,6 +8,7 @@ mod cluster;
 mod database;
 mod files;
 pub mod help;
+mod hung_disks;
 pub mod inside;
 mod node;
 pub mod nonblocking;
@@ -25,6 +26,7 @@ pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 #[cfg(feature = "mongodb")]
 pub use database::Documents;
 pub use files::noise;
+pub use hung_disks::HungDisks;
 pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 #[cfg(feature = "mongodb")]

@@ -1,24 +1,18 @@
 //! A sender with one URL, whose host name has the addresses of all servers.
 
 use super::{Hooked, PORT, SOON};
-use crate::harness::{Cluster, wait_until};
-use crate::support::slow_fsync;
+use crate::harness::{Cluster, HungDisks, wait_until};
 use std::net::TcpStream;
 use std::process::Command;
-use tempfile::TempDir;
 
 /// Posts with the manual's command while the disk of the first address hangs.
 fn post_past_a_hung_disk(leader: u32) {
-    let hung = TempDir::new().unwrap();
-    let cluster = Cluster::setup()
-        .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
-        .variable("SLOW_FSYNC_HANG_DIR", hung.path().to_str().unwrap())
-        .variable("SLOW_FSYNC_HANG_WRITES", "1")
-        .of(3);
+    let hung = HungDisks::none();
+    let cluster = hung.install(Cluster::setup()).variable("SLOW_FSYNC_HANG_WRITES", "1").of(3);
     let mut hooked = Hooked::start(cluster);
     hooked.cluster.make_leader(leader);
     hooked.cluster.same_state();
-    std::fs::write(hung.path().join(hooked.cluster.node(1).pid().to_string()), "").unwrap();
+    hung.hang(&mut hooked.cluster, 1);
 
     let hosts = [1, 2, 3].map(|id| hooked.cluster.host(id).to_string()).join(",");
     let mut posted = Vec::new();

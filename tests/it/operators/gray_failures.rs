@@ -1,12 +1,10 @@
 //! Clients, `status` and admin commands while servers are unreachable, cut off or stuck, but not dead.
 
 use super::get;
-use crate::harness::{Cluster, Flow, ends, texts, wait_until};
+use crate::harness::{Cluster, Flow, HungDisks, ends, texts, wait_until};
 use crate::recover::{plan, read};
-use crate::support::slow_fsync;
 use std::net::TcpListener;
 use std::time::Duration;
-use tempfile::TempDir;
 
 const SOON: Duration = Duration::from_secs(60);
 
@@ -58,17 +56,14 @@ fn admin_commands_skip_servers_that_are_cut_off_or_silent() {
     cluster.done(&["user", "add", "bob", "--admin", &silent, "--admin", &working]);
 }
 
-/// An idle cluster. The disk of server 1 hangs until the directory is dropped.
-fn with_hung_disk(servers: u32, leader: u32) -> (Cluster, TempDir) {
-    let hung = TempDir::new().unwrap();
-    let mut cluster = Cluster::setup()
-        .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
-        .variable("SLOW_FSYNC_HANG_DIR", hung.path().to_str().unwrap())
-        .start(servers);
+/// An idle cluster in which the disk of server 1 hangs.
+fn with_hung_disk(servers: u32, leader: u32) -> (Cluster, HungDisks) {
+    let hung = HungDisks::none();
+    let mut cluster = hung.install(Cluster::setup()).start(servers);
     cluster.newest_format();
     cluster.make_leader(leader);
     cluster.same_state();
-    std::fs::write(hung.path().join(cluster.node(1).pid().to_string()), "").unwrap();
+    hung.hang(&mut cluster, 1);
     (cluster, hung)
 }
 

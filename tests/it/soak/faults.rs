@@ -53,11 +53,9 @@ impl Fault {
             }
             Self::HungDisk => {
                 servers.cluster.make_leader(any);
-                let pid = servers.cluster.node(any).pid();
-                let marker = servers.hung_disks.path().join(pid.to_string());
-                std::fs::write(&marker, "").unwrap();
+                servers.hung_disks.hang(&mut servers.cluster, any);
                 wait_for_successor(servers, any);
-                std::fs::remove_file(marker).unwrap();
+                servers.hung_disks.release_all();
             }
             Self::LostMajority => {
                 servers.cluster.make_leader(SURVIVOR);

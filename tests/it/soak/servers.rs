@@ -2,14 +2,12 @@
 
 use super::memory_limit::MemoryLimit;
 use super::{Plan, paging};
-use crate::harness::{Cluster, PROGRAM, Person};
+use crate::harness::{Cluster, HungDisks, PROGRAM, Person};
 use crate::hooks::create_ops;
 use crate::push::Ntfy;
-use crate::support::slow_fsync;
 use crate::{irc, web};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tempfile::TempDir;
 
 pub const ALL: [u32; 3] = [1, 2, 3];
 /// This server is never restarted, so whatever it leaks adds up.
@@ -22,21 +20,19 @@ pub struct Servers {
     /// run, which needs no root privileges.
     limits: BTreeMap<u32, MemoryLimit>,
     /// A server's syncs hang while this directory has a file named after its process ID.
-    pub hung_disks: TempDir,
+    pub hung_disks: HungDisks,
     binary: PathBuf,
 }
 
 impl Servers {
     pub fn start(ntfy: &Ntfy, plan: &Plan) -> Self {
-        let hung_disks = TempDir::new().unwrap();
+        let hung_disks = HungDisks::none();
         let cluster = ntfy
-            .allow(Cluster::setup())
+            .allow(hung_disks.install(Cluster::setup()))
             .option("--urgent-interval", &format!("{}s", paging::ROUND.as_secs()))
             // The pages exceed ntfy's default rate limit, which `status` would report.
             .option("--push-unlimited", &ntfy.host)
             .variable("RUSTCHAT_LOG", "info")
-            .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
-            .variable("SLOW_FSYNC_HANG_DIR", hung_disks.path().to_str().unwrap())
             .of(3);
         let limits = if plan.is_long() {
             ALL.map(|id| (id, MemoryLimit::new(id, MEMORY_LIMIT))).into()
