@@ -42,12 +42,15 @@ test("a backlog in a direct conversation", ONLY_CHROMIUM, async (t) => {
 test("the newest messages can be reached from a mention in the middle of a backlog", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const tab = await Tab.join(t, cluster, "alice");
-  await tab.goTo("#ops");
+  await tab.goTo("alice");
   const url = tab.page.url();
   await tab.page.goto("about:blank");
   const urgent = "[!urgent] @alice the disk is full";
   await cluster.send("bob", "#ops", [...numbered("early", 300), urgent, ...numbered("late", 600)]);
   await tab.page.goto(url);
+  // A room that opens before the page knows of the urgent message shows its first unread message.
+  await becomes(() => tab.text(".urgent-bar"), /the disk is full/);
+  await tab.goTo("#ops");
   await becomes(() => tab.text(".timeline"), /the disk is full/);
   await tab.click(".to-newest");
   await becomes(() => tab.text(".timeline"), /late 600/);

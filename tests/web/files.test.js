@@ -42,8 +42,10 @@ test("a pasted image is shown, and a dropped file survives a dead server and a r
   await alice.installed();
   await alice.give("paste", "image.png", await chart(alice));
   await alice.say("look");
-  for (const tab of [alice, carol])
+  for (const tab of [alice, carol]) {
+    await tab.page.bringToFront();
     await becomes(() => tab.page.$eval(".picture img", (image) => image.naturalWidth), 480);
+  }
 
   // The network stalls until the reload, so the upload cannot end before its server does.
   await alice.page.evaluate(() => {

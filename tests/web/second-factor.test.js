@@ -185,7 +185,7 @@ test("a user enrols from the QR code, and then the password alone does not get i
 test("a factor is replaced with a recovery code, and then removed", async (t) => {
   const cluster = await start(t);
   const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
-  await alice.page.goBack();
+  await alice.press("back");
   const old = await enrol(alice, cluster);
   await alice.press("account");
   await alice.press("replace-factor");
@@ -320,7 +320,7 @@ async function addDevice(t, link, name, viewport = DESKTOP) {
 test("each new device is announced, and a chain of three is revoked", async (t) => {
   const cluster = await start(t);
   const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
-  await alice.page.goBack();
+  await alice.press("back");
   const { app, codes } = await enrol(alice, cluster);
   await alice.press("account");
   await alice.press("Add your phone");

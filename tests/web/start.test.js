@@ -37,8 +37,10 @@ async function visit(t, faults) {
       const request = http.get(cluster.url(1) + url, options).on("error", () => {});
       const [answer] = await once(request, "response");
       const body = await buffer(answer);
-      if (!DECORATION.test(name)) traffic.names.push(name);
-      traffic.bytes += answer.rawHeaders.join("\r\n").length + body.length;
+      if (!DECORATION.test(name)) {
+        traffic.names.push(name);
+        traffic.bytes += answer.rawHeaders.join("\r\n").length + body.length;
+      }
       response.writeHead(answer.statusCode, answer.headers).end(body);
     } catch {
       response.destroy();

@@ -59,8 +59,12 @@ function launch({ args = [], ...options } = {}) {
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
   ];
   const mouse = "--blink-settings=primaryHoverType=2,primaryPointerType=4";
-  // The panel of downloads would take the arrow keys.
-  const extraPrefsFirefox = { "browser.download.alwaysOpenPanel": false };
+  const extraPrefsFirefox = {
+    // The panel of downloads would take the arrow keys.
+    "browser.download.alwaysOpenPanel": false,
+    // A mouse: a fine pointer (2) that can hover (4).
+    "ui.primaryPointerCapabilities": 6,
+  };
   const own = IS_FIREFOX
     ? { browser: "firefox", extraPrefsFirefox }
     : { args: [...sandbox, ...quiet, mouse, ...args], pipe: true };
