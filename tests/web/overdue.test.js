@@ -95,7 +95,9 @@ test("a message without a writing time waits for confirmation", async (t) => {
   await alice.say("from an older release");
   await becomes(async () => (await outbox(alice)).length, 1);
   await alice.evaluateWith(["client/storage.js"], ({ change }) =>
-    change((stored) => (stored.outbox = [{ ...stored.outbox[0], writtenAtMs: undefined }])),
+    change((stored) => {
+      stored.outbox = [{ ...stored.outbox[0], writtenAtMs: undefined }];
+    }),
   );
   await alice.say("new");
   cluster.up(1);

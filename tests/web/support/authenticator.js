@@ -21,8 +21,8 @@ export class Authenticator {
 
   /** Reads the QR code from a screenshot, which it saves at `path`. */
   static async scan({ page }, path) {
-    const code = await page.waitForSelector(".enrolment .qr");
-    await code.evaluate((code) => code.scrollIntoView({ block: "center" }));
+    await page.waitForSelector(".enrolment .qr");
+    await page.$eval(".enrolment .qr", (code) => code.scrollIntoView({ block: "center" }));
     await page.screenshot({ path });
     return new Authenticator(run("zbarimg", "--quiet", "--raw", "-Sdisable", "-Sqr.enable", path));
   }

@@ -145,6 +145,15 @@ export class WebKitPage extends EventEmitter {
     await this.mouse.move(...(await eventually(() => this.evaluate(middleOf, selector))));
   }
 
+  async click(selector, { button = "left" } = {}) {
+    await this.hover(selector);
+    const number = { left: 0, right: 2 }[button];
+    await this.#perform(
+      "pointer",
+      [DOWN, UP].map((action) => ({ ...action, button: number })),
+    );
+  }
+
   async setViewport(viewport) {
     const size = [viewport.width, viewport.height];
     this.#viewport = viewport;
