@@ -109,7 +109,15 @@ async function step(cluster, tab, random) {
     else if (point) await page.mouse.click(point.x, point.y);
     return `click ${point?.name}`;
   };
-  const keys = (...names) => tab.keys(...names).then(() => names.join(" "));
+  const keys = async (...names) => {
+    // In a draft, this key selects text, which the sentence would rightly replace.
+    const hasDraft = await page.evaluate(() =>
+      [...document.querySelectorAll("textarea")].some(({ value }) => value),
+    );
+    const pressed = names.filter((name) => !hasDraft || name !== "Shift-ArrowUp");
+    await tab.keys(...pressed);
+    return pressed.join(" ");
+  };
   return pick([
     () => click(pick(AREAS)),
     () => click(pick(AREAS)),
