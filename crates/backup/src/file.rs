@@ -278,8 +278,8 @@ mod tests {
 
     #[test]
     #[ignore = "slow: tests/all"]
-    fn random_bytes_are_not_a_backup() {
-        fuzz("random_bytes_are_not_a_backup", |rng| {
+    fn fuzzed_bytes_are_not_a_backup() {
+        fuzz("fuzzed_bytes_are_not_a_backup", |rng| {
             let good = whole(rng);
             assert_eq!(read(&good).unwrap(), 3);
             let bytes = fuzz::bytes(rng, |_| good.clone());

@@ -12,7 +12,7 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 /// Number of calls of [`fuzz`], which share the time equally.
-const TARGETS: u32 = 13;
+const TARGETS: u32 = 14;
 /// Default duration of all targets together, in seconds.
 const SECONDS: u32 = 20;
 /// Minimum number of seeds per target.
@@ -39,7 +39,11 @@ impl Drop for Seed<'_> {
 
 /// Runs a target with the seeds from 0 on, until its share of the time is over, or only with the
 /// seed in `RUSTCHAT_SEED`. `target` is the path of the test.
+///
+/// # Panics
+/// If `target` does not contain "fuzz", by which `.ci/nightly` selects the tests.
 pub fn fuzz(target: &str, mut test: impl FnMut(&mut StdRng)) {
+    assert!(target.contains("fuzz"), "put \"fuzz\" into the name of the test {target}");
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
     let seconds = number("RUSTCHAT_TEST_FUZZ_SECONDS").unwrap_or(u64::from(SECONDS));
     let only = number("RUSTCHAT_SEED");

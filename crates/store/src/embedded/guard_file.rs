@@ -216,13 +216,13 @@ mod tests {
 
     #[test]
     #[ignore = "slow: tests/all"]
-    fn arbitrary_bytes_cause_no_panic_or_large_allocation() {
+    fn fuzzed_bytes_cause_no_panic_or_large_allocation() {
         let whole = |rng: &mut StdRng| {
             let mut body = rng.random::<u64>().to_be_bytes().to_vec();
             marks(rng.random()).encode(&mut body);
             Bytes::from(body)
         };
-        fuzz("arbitrary_bytes_cause_no_panic_or_large_allocation", |rng| {
+        fuzz("fuzzed_bytes_cause_no_panic_or_large_allocation", |rng| {
             let bytes = fuzz::bytes(rng, whole);
             let mut read = None;
             let allocated = allocation_counter::measure(|| {
