@@ -6,10 +6,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(files, ["proto"])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("rustchat.fds"), prost::Message::encode_to_vec(&descriptors))?;
-    // Few bodies have metadata, so it must not enlarge the others.
+    // These are rare, so they must not enlarge the other bodies and exports.
     prost_build::Config::new()
         .bytes(["."])
         .boxed(".rustchat.v1.Body.metadata")
+        .boxed(".rustchat.v1.Export.export.deleted")
         .compile_fds(descriptors)?;
     Ok(())
 }

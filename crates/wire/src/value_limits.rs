@@ -57,8 +57,9 @@ fn count(mut bytes: &[u8], path: &[u32]) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fuzz::decoders::{LONGEST_MESSAGE, TIMES_OWN};
     use crate::message::Request;
-    use crate::{client, link, random};
+    use crate::{client, link, log, random};
     use bytes::Bytes;
     use prost::Message;
     use prost::encoding::{encode_key, encode_varint};
@@ -100,6 +101,11 @@ mod tests {
         type_name: String,
     }
 
+    fn all_types() -> Vec<Type> {
+        let files = Files::decode(DESCRIPTORS).unwrap().files;
+        files.into_iter().flat_map(|file| file.types).collect()
+    }
+
     /// The paths to all lists of strings, bytes and messages in a type of message.
     fn lists(types: &[Type], name: &str) -> Vec<Vec<u32>> {
         const REPEATED: u32 = 3;
@@ -128,8 +134,7 @@ mod tests {
     #[test]
     fn every_list_in_a_frame_from_outside_the_cluster_has_a_bound() {
         type Decode = fn(Bytes) -> Option<WireError>;
-        let files = Files::decode(DESCRIPTORS).unwrap().files;
-        let types: Vec<_> = files.into_iter().flat_map(|file| file.types).collect();
+        let types = all_types();
         let frames: [(&str, Decode); 4] = [
             ("ClientFrame", |bytes| client::decode_request(bytes).err()),
             ("ServerFrame", |bytes| client::decode_reply(bytes).err()),
@@ -148,6 +153,18 @@ mod tests {
             }
         }
         assert!(without_bound.is_empty(), "{without_bound:?}");
+    }
+
+    /// The fuzz test needs a long time to fill each list.
+    #[test]
+    #[ignore = "slow: tests/all"]
+    fn no_list_in_a_command_exceeds_the_memory_limit() {
+        let too_large = lists(&all_types(), "Command").into_iter().filter_map(|path| {
+            let command = Bytes::from(filled(&path, LONGEST_MESSAGE / 2));
+            let peak = allocation_counter::measure(|| drop(log::decode_command(command))).bytes_max;
+            (peak > (TIMES_OWN * LONGEST_MESSAGE) as u64).then_some((path, peak))
+        });
+        assert_eq!(Vec::from_iter(too_large), []);
     }
 
     #[test]

@@ -42,7 +42,7 @@ const TIMES_SERVER: usize = 16;
 /// The factor for messages between servers and for stored data, where the sender is trusted. The
 /// number of empty values is not limited: each takes two bytes on the wire, and the size of its
 /// type in memory. The factor covers the largest of these types.
-const TIMES_OWN: usize = 400;
+pub(crate) const TIMES_OWN: usize = 400;
 
 /// A decoder under test.
 struct Codec {
@@ -208,7 +208,7 @@ macro_rules! message {
 }
 
 /// Maximum size of the damaged messages in these tests, in bytes. Real messages may be longer.
-const LONGEST_MESSAGE: usize = 300 * 1024;
+pub(crate) const LONGEST_MESSAGE: usize = 300 * 1024;
 
 fn append(r: &mut Random) -> Append {
     let vote = r.vote();

@@ -1,4 +1,4 @@
 //! Fuzz tests for the decoders.
 
-mod decoders;
+pub(crate) mod decoders;
 mod state;

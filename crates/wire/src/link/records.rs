@@ -24,7 +24,7 @@ conversion!(enum Export = Kind {
     Self::Deleted { messages, hash } => deleted_to_pb(hash, Some(messages.to_pb()), None),
     Self::DeletedInRoom { room, hash } => deleted_to_pb(hash, None, Some(room.to_pb())),
 } from_pb {
-    Kind::Deleted(deleted) => deleted_from_pb(deleted)?,
+    Kind::Deleted(deleted) => deleted_from_pb(*deleted)?,
 });
 
 fn deleted_to_pb(
@@ -32,7 +32,7 @@ fn deleted_to_pb(
     messages: Option<pb::ExportedMessages>,
     room: Option<pb::ExportedRoom>,
 ) -> Kind {
-    Kind::Deleted(pb::DeletedMessages { messages, hash: fixed::to_pb(hash), room })
+    Kind::Deleted(Box::new(pb::DeletedMessages { messages, hash: fixed::to_pb(hash), room }))
 }
 
 fn deleted_from_pb(deleted: pb::DeletedMessages) -> Result<Export, WireError> {
