@@ -23,13 +23,13 @@ const FLOOD_BYTES: usize = 1 << 20;
 const FLOODED_LINK: u32 = 125_000;
 
 /// Makes every sync of a server take the same time while this value lives.
-struct SlowSyncs {
+pub(super) struct SlowSyncs {
     server: &'static Server,
     _hindrance: Rc<()>,
 }
 
 impl SlowSyncs {
-    fn new(server: &'static Server, time: Duration) -> Self {
+    pub(super) fn new(server: &'static Server, time: Duration) -> Self {
         note!("fault: every sync of {} takes {time:?}", server.machine.name);
         server.fixed_sync_time.set(Some(time));
         Self { server, _hindrance: server.hinder() }

@@ -4,18 +4,15 @@ use super::claim::Claim;
 use super::elections::elected;
 use crate::audit::progress::LASTING;
 use crate::chance::{one_in, pick};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, PEER_PORT};
 use crate::machines::{self, bandwidth};
 use crate::plan::Fault;
 use crate::wait::until;
 use crate::world::World;
-use std::time::Duration;
-use tokio::time::sleep;
+use rustchat_net::socket::reset_connection;
 
 /// Bytes between two interruptions of a snapshot: more than two of its pages.
 const BETWEEN_CUTS: usize = 1200 << 10;
-/// Longer than servers keep a silent connection.
-const CUT_TIME: Duration = Duration::from_secs(2);
 
 /// Cuts a server off from the users, and from one or all of the other servers.
 pub(super) async fn isolate(world: &World, cluster: &Cluster) -> Option<()> {
@@ -62,8 +59,6 @@ pub(super) async fn interrupt_snapshot(world: &World, cluster: &Cluster) -> Opti
     let _hindrance = server.hinder();
     let line = bandwidth::Limit::new(server.machine.ip, 512 << 10);
     drop(claim);
-    let peers = cluster.all_addresses().into_iter().filter(|ip| *ip != server.machine.ip);
-    let directions = Vec::from_iter(peers.map(|peer| (peer, server.machine.ip)));
     loop {
         let before = line.received();
         let is_copying = || server.applied() < missed && line.received() < before + BETWEEN_CUTS;
@@ -77,8 +72,9 @@ pub(super) async fn interrupt_snapshot(world: &World, cluster: &Cluster) -> Opti
             received < 2 * (files + BETWEEN_CUTS),
             "snapshot: {name} has received {received} bytes for {files}, and is still behind"
         );
-        machines::set_cut(directions.clone(), true).await;
-        sleep(CUT_TIME).await;
-        machines::set_cut(directions.clone(), false).await;
+        // A busy connection would outlast a short cut.
+        if let Some((_, leader)) = elected(cluster) {
+            reset_connection(server.machine.ip, leader.machine.ip, PEER_PORT);
+        }
     }
 }

@@ -2,6 +2,7 @@
 //! manual promises to survive.
 
 use super::claim::Claim;
+use super::gray::SlowSyncs;
 use super::losses;
 use crate::chance::{in_range, one_in, pick, seconds};
 use crate::cluster::{Cluster, Margin, SETTLING, Server, Standing};
@@ -13,6 +14,8 @@ use rustchat_store::memory::Memory;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::sleep;
+
+const SYNC_BEFORE_CUT: Duration = Duration::from_millis(500);
 
 const MOST_SERVERS: usize = 7;
 const RETRY: Duration = Duration::from_millis(500);
@@ -49,9 +52,17 @@ pub(super) async fn restart_in_turn(
 /// One server outlives the others, so its log is idle when it loses power. It returns first.
 pub(super) async fn black_out(world: &World, cluster: &Cluster) -> Option<()> {
     let mut others = Claim::all(cluster).await?;
+    // Otherwise a cut would hardly ever meet entries that wait for their sync.
+    let slow = one_in(2).then(|| {
+        Vec::from_iter(others.iter().map(|claim| SlowSyncs::new(claim.0, SYNC_BEFORE_CUT)))
+    });
+    if slow.is_some() {
+        world.last(seconds(1.0, 3.0)).await;
+    }
     let last = others.swap_remove(in_range(0..others.len()));
     note!("fault: all of {} loses power, {} last", cluster.site, last.0.machine.name);
     join_all(others.iter().map(|claim| claim.0.power_off())).await;
+    drop(slow);
     world.last(SETTLING * 2).await;
     last.0.power_off().await;
     last.0.machine.power_on().await;
