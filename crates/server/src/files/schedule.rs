@@ -27,6 +27,11 @@ const TIMER_SLACK: Duration = Duration::from_millis(5);
 /// others for twice that time, up to `LONGEST_REST`.
 const CONGESTED: Duration = Duration::from_secs(2);
 const LONGEST_REST: Duration = Duration::from_secs(15);
+/// How long a command may take. Its sender then learns how far the upload is, and continues there.
+pub(super) const COMMIT_TIME: Duration = Duration::from_secs(3);
+/// How long chunks may take while the leader and the connections stay the same. They are then
+/// hardly ever lost, and on a slow line each repeat would delay all texts further.
+pub(super) const CHUNKS_TIME: Duration = Duration::from_secs(20);
 
 /// When a part is answered.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -106,9 +111,10 @@ impl Schedule {
         (self.window.is_open() && !self.turns.is_empty()).then(|| self.due_at.max(self.earliest_at))
     }
 
-    /// Since when the next chunk to be applied is awaited.
-    pub(super) fn awaited_since(&self) -> Option<Instant> {
-        (!self.submitted.is_empty()).then_some(self.progress_at)
+    /// When the submitted chunks count as lost, unless one is applied first.
+    pub(super) fn lost_at(&self, can_commit: bool) -> Option<Instant> {
+        let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
+        (!self.submitted.is_empty()).then_some(self.progress_at + limit)
     }
 
     /// The command to submit.

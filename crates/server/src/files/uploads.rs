@@ -1,6 +1,6 @@
 //! Puts files into the log. One task submits the chunks of all uploads, as [`Schedule`] decides.
 
-use super::schedule::{Part, Schedule, Until};
+use super::schedule::{CHUNKS_TIME, COMMIT_TIME, Part, Schedule, Until};
 use crate::handle::{ServerHandle, cluster_state};
 use crate::shares::Shares;
 use bytes::Bytes;
@@ -20,11 +20,6 @@ use tokio::time::{Instant, sleep, sleep_until};
 const WAITING: usize = 64;
 /// Those among them that are one user's.
 const USER_WAITING: usize = WAITING / 2;
-/// How long a command may take. Its sender then learns how far the upload is, and continues there.
-const COMMIT_TIME: Duration = Duration::from_secs(3);
-/// How long chunks may take while the leader and the connections stay the same. They are then
-/// hardly ever lost, and on a slow line each repeat would delay all texts further.
-const CHUNKS_TIME: Duration = Duration::from_secs(20);
 /// Chunks may still arrive for this long after their sender has gone.
 const STRAGGLING: Duration = Duration::from_secs(1);
 /// After either of these, the sender asks again.
@@ -208,8 +203,7 @@ async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<(Upload, 
         schedule.on_applied(stored, now);
         let before = std::mem::replace(&mut cluster, server.cluster_state());
         let can_commit = cluster.leader.is_some() && cluster.live > cluster.voters / 2;
-        let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
-        if cluster != before || schedule.awaited_since().is_some_and(|since| now >= since + limit) {
+        if cluster != before || schedule.lost_at(can_commit).is_some_and(|at| now >= at) {
             schedule.on_lost();
         }
         while let Some(chunk) = schedule.next_chunk(stored, now) {
@@ -217,7 +211,7 @@ async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<(Upload, 
                 schedule.on_lost();
             }
         }
-        let lost_at = schedule.awaited_since().map(|since| since + limit);
+        let lost_at = schedule.lost_at(can_commit);
         let wake_at = schedule.next_at().into_iter().chain(lost_at).min();
         tokio::select! {
             part = queue.recv() => match part {
@@ -226,7 +220,7 @@ async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<(Upload, 
                 None => return,
             },
             () = sleep_until(wake_at.unwrap_or(now)), if wake_at.is_some() => {}
-            true = server.node.wait_applied(next_index, limit), if lost_at.is_some() => {}
+            true = server.node.wait_applied(next_index, CHUNKS_TIME), if lost_at.is_some() => {}
             true = status.wait_for(|new| cluster_state(new) != cluster).map(|new| new.is_ok()),
                 if lost_at.is_some() => {}
         }

@@ -72,6 +72,8 @@ impl Log {
         }
         let stored = |upload: &Upload| Some(self.stored[usize::from(upload.id.0[0])]);
         self.schedule.on_applied(stored, self.now);
+        let is_lost = self.schedule.lost_at(true).is_some_and(|at| self.now >= at);
+        assert!(!is_lost, "a chunk on the line counts as lost");
         while let Some(chunk) = self.schedule.next_chunk(stored, self.now) {
             let time = Duration::from_secs(FILE_CHUNK) / self.bytes_per_second;
             self.line_free_at = self.line_free_at.max(self.now) + time;
@@ -101,6 +103,15 @@ fn a_thin_line_is_full_and_its_queue_short() {
         let queue = log.longest_queue;
         assert!(queue <= Duration::from_millis(500 + 2 * chunk_ms), "{queue:?} at {chunk_ms}");
     }
+}
+
+#[test]
+fn a_congested_line_gets_each_chunk_once_and_mostly_rests() {
+    let (chunks, chunk_ms) = (4, 4000);
+    let mut log = Log::new(80, (FILE_CHUNK * 1000 / chunk_ms) as u32);
+    let file = log.add(0, 0..chunks, Until::Committed);
+    let ms = log.wait(file).unwrap();
+    assert!(ms > 2 * chunks * chunk_ms, "{ms} ms");
 }
 
 #[test]

@@ -542,6 +542,18 @@ fn changes_expire_with_their_message() {
 }
 
 #[test]
+fn an_expired_message_can_only_be_deleted() {
+    let mut chat = Chat::new();
+    let old = chat.post(OPS, &[Body::text("old")]);
+    chat.expire(OPS);
+    let mut alice = Online::new(&mut chat, ALICE);
+    let changes = [Body::edit("x", old), Body::reaction("x", old), Body::deletion(old)];
+    let missing = Err(Refusal::NoSuchMessage);
+    let outcomes = alice.send(&mut chat, (ALICE, Target::Conversation(OPS)), &changes);
+    assert_eq!(outcomes, [missing, missing, Ok(())]);
+}
+
+#[test]
 fn an_expired_message_is_acknowledged_in_its_own_conversation() {
     let mut chat = Chat::new();
     let direct = chat.post_direct("old");
