@@ -24,6 +24,8 @@ const SAME_FOLLOWER_MS: u64 = 1000;
 pub(super) struct ServerSelector {
     servers: Vec<ServerAddress>,
     leader: Option<NodeId>,
+    /// Unlike `leader`, this outlasts the loss of the leader, which may be the faulty server.
+    last_leader: Option<NodeId>,
     /// Node ID of the server that serves the client or did so last; before that, of the first one
     /// found.
     node_id: NodeId,
@@ -58,6 +60,9 @@ impl ServerSelector {
     /// Sets the leader's node ID, as reported by a server.
     pub(super) const fn led_by(&mut self, leader: Option<NodeId>) {
         self.leader = leader;
+        if leader.is_some() {
+            self.last_leader = leader;
+        }
     }
 
     pub(super) fn servers(&self) -> &[ServerAddress] {
@@ -142,7 +147,7 @@ impl ServerSelector {
         self.from_search = false;
         self.tries = self.tries.saturating_add(1);
         let node_id = self.node_id;
-        let avoided = if self.tries <= ATTEMPTS_WITHOUT_LEADER { self.leader } else { None };
+        let avoided = if self.tries <= ATTEMPTS_WITHOUT_LEADER { self.last_leader } else { None };
         // If other servers are full, the lost one may be back and have free capacity.
         let back =
             !tried_lost && self.saw_full_server && now >= self.since.saturating_add(NO_SEARCH_MS);
@@ -241,6 +246,14 @@ mod tests {
         let late = 1000 + NO_SEARCH_MS;
         let turns: Vec<_> = (0..4).map(|_| next.choose(late, 0).is_some()).collect();
         assert_eq!(turns, [true, false, true, false], "the first loss counts");
+    }
+
+    #[test]
+    fn a_leader_that_was_given_up_is_avoided_too() {
+        let mut next = next(4, Some(1));
+        next.led_by(None);
+        next.lost(0);
+        assert_eq!(chosen_nodes(&mut next, 0), BTreeSet::from([3, 4]));
     }
 
     #[test]
