@@ -8,6 +8,7 @@ use rustchat_client_core::Client;
 use rustchat_wire::message;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 use tokio::sync::Notify;
 
 pub(crate) struct Device {
@@ -41,6 +42,8 @@ pub(crate) struct Process {
     pub is_ready: bool,
     /// The node ID of its last server.
     pub node_id: NodeId,
+    /// When it became ready at that server.
+    pub ready_at: Duration,
     /// The directory, as its client has reported it.
     pub people: BTreeMap<UserId, message::Person>,
     /// The servers in its configuration.

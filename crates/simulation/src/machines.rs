@@ -25,6 +25,8 @@ pub(crate) struct Machine {
     pub ip: IpAddr,
     /// How far its wall clock is ahead.
     pub skew_ms: Cell<i64>,
+    /// Its connections from before this time are half open.
+    pub lost_power_at: Cell<Option<Duration>>,
     is_on: Cell<bool>,
     jobs: RefCell<Vec<LocalBoxFuture<'static, ()>>>,
     has_jobs: Notify,
@@ -98,6 +100,7 @@ impl Machine {
             name,
             ip,
             skew_ms: Cell::new(0),
+            lost_power_at: Cell::default(),
             is_on: Cell::new(true),
             jobs: RefCell::default(),
             has_jobs: Notify::new(),
@@ -165,6 +168,7 @@ impl Machine {
 
     /// Ends all its processes and loses the packets in flight. Nobody is told.
     pub(crate) async fn power_off(&'static self) {
+        self.lost_power_at.set(Some(now()));
         between_steps(move |sim| {
             let others = ADDRESSES.with_borrow(Vec::clone).into_iter().filter(|ip| *ip != self.ip);
             others.clone().for_each(|other| sim.partition(self.ip, other));

@@ -18,6 +18,8 @@ use tokio::time::{sleep, timeout};
 
 /// Servers learn of each other's disks in this many seconds.
 const NOTICE_S: u64 = 3;
+/// After this time, a leader repeats entries that got no answer.
+const APPEND_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time to free the space of a deleted file. The log is purged for it once a minute.
 const FREEING: Duration = Duration::from_secs(90);
 /// The smallest bulk file. New log entries can outweigh the deletion of fewer bytes.
@@ -28,9 +30,12 @@ pub(super) async fn take_last_byte(world: &World, cluster: &'static Cluster) -> 
     world.last(seconds(1.0, 8.0)).await;
     let claim = Claim::any(cluster)?;
     claim.0.leave_free(0);
-    let _trouble = claim.trouble(cluster, "has no byte left", NOTICE_S);
+    let trouble = claim.trouble(cluster, "has no byte left", NOTICE_S);
     world.last(seconds(5.0, 30.0)).await;
     claim.0.leave_free(u64::MAX);
+    drop(trouble);
+    // It has dropped entries, which the leader repeats only after its timeout.
+    world.last(APPEND_TIMEOUT).await;
     Some(())
 }
 

@@ -6,7 +6,7 @@ use crate::audit::feeds;
 use crate::chance::{around, one_in, scoped, seconds};
 use crate::cluster::{Cluster, Server};
 use crate::device::{Awaited, Device, Process};
-use crate::machines::routes::loses_packets;
+use crate::machines::{self, routes::loses_packets};
 use crate::model::Token;
 use crate::observer;
 use crate::reader::Reader;
@@ -109,6 +109,7 @@ impl Device {
             client: client.clone(),
             is_ready: false,
             node_id: NodeId::ZERO,
+            ready_at: Duration::ZERO,
             people: BTreeMap::new(),
             servers,
             started,
@@ -200,6 +201,7 @@ impl Device {
                     Connection::Ready { node_id, .. } => {
                         note!("{} is ready at server {node_id}", self.label());
                         process.node_id = node_id;
+                        process.ready_at = machines::now();
                         self.floor.set(process.connecting);
                     }
                     _ => {}
@@ -362,7 +364,9 @@ impl Device {
         // A client that only receives notices a silent host by TCP's keepalive, which turmoil lacks.
         let is_silent = |server: &&Server| {
             server.id == process.node_id
-                && (!self.laptop.reaches(server.machine) || loses_packets(server.machine.ip))
+                && (!self.laptop.reaches(server.machine)
+                    || loses_packets(server.machine.ip)
+                    || server.machine.lost_power_at.get() >= Some(process.ready_at))
         };
         if !self.cluster.servers().iter().any(is_silent) {
             awaited.extend(process.missing_pushes(model.at(self.cluster.site), self.person));
