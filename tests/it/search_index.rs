@@ -114,6 +114,8 @@ fn the_index_gives_way_to_messages_on_a_full_disk() {
     alice.send("alice", &["the quetzal flies"]);
     fill(&alice);
     wait_for_file_with(&index, "quetzal");
+    // Otherwise the indexer's last step may be the one that fills its buffer, and nothing is left.
+    fill(&alice);
 
     leave(&data, 40 << 20);
     wait_until(SOON, "the index is deleted, and not written again", || {
