@@ -16,7 +16,6 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 const SYNC_BEFORE_CUT: Duration = Duration::from_millis(500);
-
 const MOST_SERVERS: usize = 7;
 const RETRY: Duration = Duration::from_millis(500);
 

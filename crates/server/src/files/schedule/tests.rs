@@ -107,7 +107,8 @@ fn a_thin_line_is_full_and_its_queue_short() {
 
 #[test]
 fn a_congested_line_gets_each_chunk_once_and_mostly_rests() {
-    let (chunks, chunk_ms) = (4, 4000);
+    let chunks = 4;
+    let chunk_ms = 4000;
     let mut log = Log::new(80, (FILE_CHUNK * 1000 / chunk_ms) as u32);
     let file = log.add(0, 0..chunks, Until::Committed);
     let ms = log.wait(file).unwrap();
