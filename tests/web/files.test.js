@@ -221,3 +221,10 @@ test("texts and files of others never run as the page", async (t) => {
     [],
   );
 });
+
+test("an attached archive is marked, because it may keep GPS data", async (t) => {
+  const alice = await Tab.join(t, await Cluster.start(t, { size: 1 }), "alice");
+  for (const name of ["db.log", "trip.zip"]) await alice.give("drop", name, Buffer.from("data"));
+  const marked = async () => (await alice.texts(".attached .extra")).map((one) => /GPS/.test(one));
+  await becomes(marked, [false, true]);
+});

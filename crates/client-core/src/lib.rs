@@ -51,7 +51,7 @@ pub use error::{ClientError, MEMBERS_ONLY};
 pub use event::{ClientEvent, Connection, Outgoing, Via};
 pub use factor::LoginFactor;
 pub use feeds::{AllDetails, DetailsUpdate, PeopleUpdate};
-pub use files::{FileError, NewFile};
+pub use files::{FileError, NewFile, location_warning};
 pub use handle::{Client, Download, Saved, Search, SearchError};
 pub use options::StartOptions;
 pub use presence::{Presence, PresenceSettings};

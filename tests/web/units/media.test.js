@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { withoutPosition } from "../../../assets/web/app/files/position.js";
+import { mayKeepLocation, withoutPosition } from "../../../assets/web/app/files/position.js";
 
-const { cases } = JSON.parse(readFileSync(new URL("../../shared/media.json", import.meta.url)));
+const shared = JSON.parse(readFileSync(new URL("../../shared/media.json", import.meta.url)));
 
 /** @param {string} part */
 function bytes(part) {
@@ -18,8 +18,13 @@ function bytes(part) {
 const file = (parts, side) =>
   Buffer.concat(parts.map((part) => bytes(part.split("|")[side] ?? part)));
 
-for (const [name, parts] of cases) {
+for (const [name, parts] of shared.cases) {
   test(`the position in raw photos and videos: ${name}`, async () => {
     assert.ok(file(parts, 1).equals(await withoutPosition(new Uint8Array(file(parts, 0)))));
   });
 }
+
+test("senders are warned of files that may keep a location", () => {
+  assert.deepEqual(shared.may_keep_location.filter(mayKeepLocation), shared.may_keep_location);
+  assert.deepEqual(shared.no_warning.filter(mayKeepLocation), []);
+});

@@ -45,6 +45,13 @@ const PIECE_BYTES = 16 << 20;
 /** It bounds the work for a hostile file. */
 const BLOCKS = 256;
 
+/** As in crates/client-core/src/files/location.rs. */
+const KEEPING_NAME =
+  /\.(zip|7z|rar|tgz|tar(\.(gz|bz2|xz|zst))?|mp[4g]|m4v|mov|3gp|mkv|webm|avi|m2?ts|wmv|jxl)$/i;
+
+/** Whether GPS locations may remain in a file of this name. @param {string} name */
+export const mayKeepLocation = (name) => KEEPING_NAME.test(name);
+
 /** One character for each byte. @param {Bytes} bytes */
 const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
 

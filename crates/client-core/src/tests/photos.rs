@@ -3,6 +3,7 @@
 use super::for_seeds;
 use crate::NewFile;
 use crate::files::Spool;
+use crate::location_warning;
 use flate2::Compression;
 use flate2::read::ZlibEncoder;
 use rand::rngs::StdRng;
@@ -108,10 +109,11 @@ fn a_heif_image_loses_its_position_and_nothing_else() {
     }
 }
 
+const MEDIA: &str = include_str!("../../../../tests/shared/media.json");
+
 /// The name of each case in `tests/shared/media.json`, its file, and what is sent of it.
 fn media() -> Vec<(String, [Vec<u8>; 2])> {
-    let shared = include_str!("../../../../tests/shared/media.json");
-    let mut shared: serde_json::Value = serde_json::from_str(shared).unwrap();
+    let mut shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
     let cases: Vec<(String, Vec<String>)> = serde_json::from_value(shared["cases"].take()).unwrap();
     let bytes = |part: &str| match (part.strip_prefix('\''), part.strip_prefix('*')) {
         (Some(text), _) => text.as_bytes().to_vec(),
@@ -224,4 +226,14 @@ fn a_damaged_image_is_sent() {
         // A PNG loses the metadata that cannot be checked.
         assert!(size == photo.len() || size < photo.len() && photo.starts_with(b"\x89PNG"));
     });
+}
+
+#[test]
+fn senders_are_warned_of_files_that_may_keep_a_location() {
+    let shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
+    for (list, is_warned) in [("may_keep_location", true), ("no_warning", false)] {
+        for name in shared[list].as_array().unwrap() {
+            assert_eq!(location_warning(name.as_str().unwrap()).is_some(), is_warned, "{name}");
+        }
+    }
 }

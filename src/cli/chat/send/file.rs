@@ -10,16 +10,16 @@ use crate::cli::chat::recipient::{full_name, recipient};
 use crate::cli::chat::session::{self, ScriptClient};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::push::Urgency;
-use rustchat_cli_core::console::output::output;
+use rustchat_cli_core::console::output::{output, warn};
 use rustchat_cli_core::console::signals::Signals;
 use rustchat_cli_core::outcome::{Failure, Outcome};
 use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
-    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
+    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile, location_warning,
 };
 use serde_json::json;
 use std::fs::Permissions;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -151,6 +151,12 @@ impl FileSender<'_> {
         self.stage = Stage::Reading { earlier: last_file(client) };
         let written = client.write_file(to, self.file()).await?;
         self.stage = Stage::Written;
+        // A nightly job would get this warning every time, and cron mails it.
+        if io::stderr().is_terminal()
+            && let Some(warning) = location_warning(&written.info.name)
+        {
+            warn(&warning);
+        }
         Ok(written)
     }
 

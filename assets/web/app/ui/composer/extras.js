@@ -2,6 +2,7 @@
 
 import { readContent } from "../../client/contents.js";
 import { commandIn, usage } from "../../commands/parse.js";
+import { mayKeepLocation } from "../../files/position.js";
 import { problemOf } from "../../model/draft.js";
 import { rarePart } from "../../parts.js";
 import { sizeInWords } from "../../text/file-line.js";
@@ -42,9 +43,9 @@ function preview(file) {
   return element;
 }
 
-/** @type {(title: string, details: string) => HTMLElement} */
-const twoLines = (title, details) =>
-  h("div", { class: "lines" }, foreign(title), h("small", {}, foreign(details)));
+/** @type {(title: string, details: string, hint?: HTMLElement | false) => HTMLElement} */
+const twoLines = (title, details, hint) =>
+  h("div", { class: "lines" }, foreign(title), h("small", {}, foreign(details)), hint);
 
 export class Extras {
   element = h("div", { class: "extras" });
@@ -147,11 +148,16 @@ export class Extras {
     const remove = () =>
       drafts.change({ attached: drafts.current.attached.filter((one) => one !== attached) });
     const row = this.#row(attached);
-    render(row, { shown, name, details, remove }, ({ shown, name, details, remove }) => [
-      shown,
-      twoLines(name, details),
-      iconButton("close", "Remove this file", remove),
-    ]);
+    const hint = !problem && mayKeepLocation(name) && "GPS data may remain";
+    render(
+      row,
+      { shown, name, details, hint, remove },
+      ({ shown, name, details, hint, remove }) => [
+        shown,
+        twoLines(name, details, hint && h("small", {}, hint)),
+        iconButton("close", "Remove this file", remove),
+      ],
+    );
     row.classList.toggle("refusal", Boolean(problem));
     return row;
   }

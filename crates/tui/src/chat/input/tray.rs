@@ -7,6 +7,7 @@ use crate::chat::model::{Answered, Chat, Model, Scroll};
 use crate::chat::msg::UploadStep;
 use crate::chat::text::long;
 use rustchat_chat::limits;
+use rustchat_client_core::location_warning;
 
 /// Files that fail within this time after Enter return to an empty input, in milliseconds. Later
 /// they would join a message that they were not meant for.
@@ -66,8 +67,20 @@ pub(super) fn discard(model: &mut Model, all: bool, effects: &mut Vec<Effect>) -
     !names.is_empty()
 }
 
+/// Warns of GPS data in the file of this upload that was just stored.
+fn warn_of_location(model: &mut Model, id: u64) {
+    let uploads = model.chats.iter().flat_map(|chat| &chat.draft.tray.uploads);
+    let stored = uploads.filter(|upload| upload.id == id).find_map(|upload| upload.files.first());
+    if let Some(warning) = stored.and_then(|file| location_warning(file.name())) {
+        model.show_info(warning);
+    }
+}
+
 pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
     model.mark_unsaved();
+    if matches!(step, UploadStep::Stored) {
+        warn_of_location(model, id);
+    }
     let open = model.chats.open_key();
     let found = model.chats.iter_mut().find_map(|chat| {
         let at = chat.draft.tray.uploads.iter().position(|upload| upload.id == id)?;

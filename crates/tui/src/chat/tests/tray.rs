@@ -92,6 +92,23 @@ fn a_long_paste_becomes_a_file_and_survives_a_failure() {
 }
 
 #[test]
+fn the_sender_of_an_archive_is_told_that_gps_data_may_remain() {
+    let mut b = with(&[]);
+    let archive = LocalFile::Path { path: "/tmp/trip.zip".into(), size: 3 };
+    for file in [image(), archive] {
+        b.keys("ctrl+v");
+        answer(&mut b, AttachedFiles::of(file), None);
+    }
+    b.effects.clear();
+    b.keys("enter");
+    let upload = b.upload();
+    step(&mut b, &upload, UploadStep::Stored);
+    assert!(!b.screen().contains("GPS"));
+    step(&mut b, &upload, UploadStep::Stored);
+    b.shows("GPS data may remain in trip.zip");
+}
+
+#[test]
 fn a_file_that_fails_does_not_join_the_next_message() {
     let mut b = with(&[]);
     b.msg(Msg::Paste(format!("{DROPPED}both")));
