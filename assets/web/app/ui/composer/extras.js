@@ -148,16 +148,13 @@ export class Extras {
     const remove = () =>
       drafts.change({ attached: drafts.current.attached.filter((one) => one !== attached) });
     const row = this.#row(attached);
-    const hint = !problem && mayKeepLocation(name) && "GPS data may remain";
-    render(
-      row,
-      { shown, name, details, hint, remove },
-      ({ shown, name, details, hint, remove }) => [
-        shown,
-        twoLines(name, details, hint && h("small", {}, hint)),
-        iconButton("close", "Remove this file", remove),
-      ],
-    );
+    const mayHaveGps = !problem && mayKeepLocation(name);
+    const props = { shown, name, details, mayHaveGps, remove };
+    render(row, props, ({ shown, name, details, mayHaveGps, remove }) => [
+      shown,
+      twoLines(name, details, mayHaveGps && h("small", {}, "GPS data may remain")),
+      iconButton("close", "Remove this file", remove),
+    ]);
     row.classList.toggle("refusal", Boolean(problem));
     return row;
   }
