@@ -38,6 +38,8 @@ LOAD = 0x20
 JUMP_IF_EQUAL = 0x15
 JUMP_IF_SET = 0x45
 RETURN = 0x06
+# The same on all architectures. Portable builds of Python lack `os.pidfd_open`.
+SYS_PIDFD_OPEN = 434
 
 
 class Syscalls(NamedTuple):
@@ -74,6 +76,14 @@ def sync_filter(syscalls: Syscalls) -> list[bytes]:
     ]
 
 
+def syscall(name: str, *arguments: int | bytes) -> int:
+    words = [ctypes.c_long(one) if isinstance(one, int) else one for one in arguments]
+    result: int = ctypes.CDLL(None, use_errno=True).syscall(*words)
+    if result < 0:
+        sys.exit(f"{name} failed: {os.strerror(ctypes.get_errno())}")
+    return result
+
+
 def install_filter(syscalls: Syscalls) -> int:
     """Returns the file descriptor that reports suspended syncs."""
     program = sync_filter(syscalls)
@@ -81,11 +91,7 @@ def install_filter(syscalls: Syscalls) -> int:
     header = struct.pack("HP", len(program), ctypes.addressof(code))
     # As with a real sync, signals must not interrupt the wait. That would restart the delay.
     flags = FLAG_NEW_LISTENER | FLAG_WAIT_KILLABLE_RECV
-    arguments = map(ctypes.c_long, (syscalls.seccomp, SET_MODE_FILTER, flags))
-    listener: int = ctypes.CDLL(None, use_errno=True).syscall(*arguments, header)
-    if listener < 0:
-        sys.exit(f"seccomp failed: {os.strerror(ctypes.get_errno())}")
-    return listener
+    return syscall("seccomp", syscalls.seccomp, SET_MODE_FILTER, flags, header)
 
 
 def supervise(listener: int, command_pidfd: int, directory: Path) -> None:
@@ -137,7 +143,7 @@ def main() -> None:
     if platform.machine() not in SYSCALLS:
         sys.exit(f"only {' and '.join(SYSCALLS)} are supported")
     listener = install_filter(SYSCALLS[platform.machine()])
-    command_pidfd = os.pidfd_open(os.getpid())
+    command_pidfd = syscall("pidfd_open", SYS_PIDFD_OPEN, os.getpid(), 0)
     if os.fork():
         os.execvp(command[0], command)
     # Busy servers must not lengthen the delays.
