@@ -4,12 +4,18 @@ use super::servers::{SURVIVOR, Servers};
 use crate::operators::get;
 use std::fmt;
 use std::fs;
+use std::path::Path;
+
+/// The store keeps at most this many of its table files open. An hour's data does not reach that.
+const MAX_TABLE_FILES: u64 = 128;
 
 #[derive(Clone, Copy, Default)]
 pub struct Usage {
     /// Resident memory without mapped files.
     memory_mib: u64,
+    /// Without those of the table files.
     descriptors: u64,
+    table_files: u64,
     threads: u64,
     tasks: u64,
 }
@@ -27,21 +33,34 @@ impl Usage {
             let name = format!("rustchat_tasks{{runtime=\"{runtime}\"}} ");
             metrics.lines().find_map(|line| line.strip_prefix(&name)).unwrap().parse().unwrap()
         };
+        let open = fs::read_dir(format!("/proc/{pid}/fd")).unwrap();
+        // A descriptor may be closed meanwhile.
+        let (tables, others): (Vec<_>, Vec<_>) = open
+            .filter_map(|descriptor| fs::read_link(descriptor.unwrap().path()).ok())
+            .partition(|path| is_table_file(path));
         Self {
             memory_mib: field("RssAnon:") >> 10,
-            descriptors: fs::read_dir(format!("/proc/{pid}/fd")).unwrap().count() as u64,
+            descriptors: others.len() as u64,
+            table_files: tables.len() as u64,
             threads: field("Threads:"),
             tasks: tasks("main") + tasks("consensus"),
         }
     }
 }
 
+/// A deleted file does not count, because to keep it open is a leak.
+fn is_table_file(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+    name.contains("/state/keyspaces/") && !name.ends_with(" (deleted)")
+}
+
 impl fmt::Display for Usage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { memory_mib, descriptors, threads, tasks } = self;
+        let Self { memory_mib, descriptors, table_files, threads, tasks } = self;
         write!(
             f,
-            "{memory_mib:>4} MiB {descriptors:>4} files {threads:>3} threads {tasks:>4} tasks"
+            "{memory_mib:>4} MiB {descriptors:>4} descriptors {table_files:>4} table files \
+             {threads:>3} threads {tasks:>4} tasks"
         )
     }
 }
@@ -62,7 +81,9 @@ pub fn growing(samples: &[Usage]) -> Vec<String> {
         let after = median(last);
         (after > before + before / 10 + fluctuation).then(|| format!("{name}: {before} to {after}"))
     };
+    let most_tables = samples.iter().map(|usage| usage.table_files).max().unwrap_or_default();
     [
+        (most_tables > MAX_TABLE_FILES).then(|| format!("open table files: {most_tables}")),
         check("memory in MiB", 8, |usage| usage.memory_mib),
         check("file descriptors", 5, |usage| usage.descriptors),
         check("threads", 2, |usage| usage.threads),
