@@ -75,6 +75,7 @@ pub use config::{Founders, RaftConfig};
 pub use errors::{ReadError, StartError, StopReason, SubmitError};
 pub use lag::Lag;
 pub use machine::{Committed, Machine};
+pub use network::APPEND_TIMEOUT;
 pub use node::Node;
 pub use node_status::{ElectionCauses, NodeStatus};
 pub use peers::CallError;

@@ -36,7 +36,7 @@ use tokio::time::Instant;
 
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.
-const APPEND_TIME: Duration = Duration::from_secs(5);
+pub const APPEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Deadline for a pre-vote, besides the line's slack. It needs no disk.
 const PRE_VOTE_TIME: Duration = Duration::from_millis(750);
@@ -118,7 +118,7 @@ impl Peer {
     fn append(&self, rpc: &AppendEntriesRequest<TypeConfig>, option: &RPCOption) -> AppendCall {
         let payload = encode(rpc);
         let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
-        let append_time = APPEND_TIME + self.ctx.consensus.disk_slack();
+        let append_time = APPEND_TIMEOUT + self.ctx.consensus.disk_slack();
         let deadline = match self.kind {
             MessageKind::Heartbeat if is_silent => {
                 return OpenCall::ended(Err(unreachable("no majority answers")));

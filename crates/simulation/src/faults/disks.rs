@@ -12,14 +12,13 @@ use crate::world::World;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::messages::Body;
+use rustchat_raft::APPEND_TIMEOUT;
 use rustchat_store::memory::Memory;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 /// Servers learn of each other's disks in this many seconds.
 const NOTICE_S: u64 = 3;
-/// After this time, a leader repeats entries that got no answer.
-const APPEND_TIMEOUT: Duration = Duration::from_secs(5);
 /// The time to free the space of a deleted file. The log is purged for it once a minute.
 const FREEING: Duration = Duration::from_secs(90);
 /// The smallest bulk file. New log entries can outweigh the deletion of fewer bytes.
