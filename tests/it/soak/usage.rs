@@ -2,12 +2,10 @@
 
 use super::servers::{SURVIVOR, Servers};
 use crate::operators::get;
+use rustchat_store::embedded::MAX_OPEN_TABLES;
 use std::fmt;
 use std::fs;
 use std::path::Path;
-
-/// The store keeps at most this many of its table files open. An hour's data does not reach that.
-const MAX_TABLE_FILES: u64 = 128;
 
 #[derive(Clone, Copy, Default)]
 pub struct Usage {
@@ -15,7 +13,8 @@ pub struct Usage {
     memory_mib: u64,
     /// Without those of the table files.
     descriptors: u64,
-    table_files: u64,
+    /// Grows with the data up to `MAX_OPEN_TABLES`, which an hour's data does not reach.
+    table_files: usize,
     threads: u64,
     tasks: u64,
 }
@@ -41,7 +40,7 @@ impl Usage {
         Self {
             memory_mib: field("RssAnon:") >> 10,
             descriptors: others.len() as u64,
-            table_files: tables.len() as u64,
+            table_files: tables.len(),
             threads: field("Threads:"),
             tasks: tasks("main") + tasks("consensus"),
         }
@@ -83,7 +82,7 @@ pub fn growing(samples: &[Usage]) -> Vec<String> {
     };
     let most_tables = samples.iter().map(|usage| usage.table_files).max().unwrap_or_default();
     [
-        (most_tables > MAX_TABLE_FILES).then(|| format!("open table files: {most_tables}")),
+        (most_tables > MAX_OPEN_TABLES).then(|| format!("open table files: {most_tables}")),
         check("memory in MiB", 8, |usage| usage.memory_mib),
         check("file descriptors", 5, |usage| usage.descriptors),
         check("threads", 2, |usage| usage.threads),
@@ -99,4 +98,14 @@ fn a_leak_is_told_from_a_cache_that_fills() {
     let sample = |n: u64| Usage { memory_mib: 10 * n.min(30), tasks: 80 + n, ..Usage::default() };
     let samples: Vec<_> = (0..120).map(sample).collect();
     assert_eq!(growing(&samples), ["tasks: 140 to 180"]);
+}
+
+#[test]
+fn open_table_files_may_grow_up_to_the_limit_of_the_store() {
+    let up_to = |most| -> Vec<_> {
+        (0..=most).map(|table_files| Usage { table_files, ..Usage::default() }).collect()
+    };
+    let too_many = MAX_OPEN_TABLES + 1;
+    assert_eq!(growing(&up_to(MAX_OPEN_TABLES)), [""; 0]);
+    assert_eq!(growing(&up_to(too_many)), [format!("open table files: {too_many}")]);
 }

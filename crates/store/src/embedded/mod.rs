@@ -56,7 +56,7 @@ pub use inspect::open_stopped;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recover::LogAndState;
 pub use spare::release_spare;
-pub use state_tables::bytes_to_import;
+pub use state_tables::{MAX_OPEN_TABLES, bytes_to_import};
 pub use store::Embedded;
 
 use super::StoreError;

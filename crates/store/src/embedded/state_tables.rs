@@ -36,8 +36,8 @@ pub(super) const JOURNAL: u64 = 64 << 20;
 /// loaded server's time. A single worker could deadlock: it sends to its own queue, which commits
 /// may fill.
 const WORKERS: usize = 3;
-/// Maximum number of open files.
-const FILES: usize = 128;
+/// The store keeps at most this many of its table files open.
+pub const MAX_OPEN_TABLES: usize = 128;
 
 pub(super) const CHECKPOINT: [u8; 1] = [0];
 pub(super) const GENERATION: [u8; 2] = [0, 1];
@@ -76,7 +76,7 @@ pub(super) fn open_database(dir: &Path) -> Result<(Database, Keyspace), StoreErr
             .cache_size(cache_bytes)
             .max_journaling_size(JOURNAL)
             .worker_threads(WORKERS)
-            .max_cached_files(Some(FILES))
+            .max_cached_files(Some(MAX_OPEN_TABLES))
             .open()
     })
     .map_err(failed)?;
