@@ -2,9 +2,7 @@
 //! and other people's messages.
 
 use crate::edits::export;
-use crate::harness::{
-    Cluster, Guard, Person, Raw, Terminal, ends, inside, noise, texts, wait_until,
-};
+use crate::harness::{Cluster, Guard, Person, Raw, ends, inside, noise, texts, wait_until};
 use crate::irc::socket::Irc;
 use crate::rooms::create;
 use crate::support::tcp_proxy::{Flow, From, TcpProxy};
@@ -415,14 +413,14 @@ fn a_thin_line_gets_small_parts_and_signs_of_life() {
 
 #[test]
 #[ignore = "slow: tests/all"]
-fn only_a_person_is_warned_of_gps_data_in_an_archive() {
+fn a_script_is_warned_of_gps_data_in_an_archive() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
     let alice = cluster.person("alice");
     let archive = alice.home().join("trip.zip");
     std::fs::write(&archive, "photos").unwrap();
     let options = ["--send", "alice", "--file", archive.to_str().unwrap()];
-    assert!(!ends(&alice.run(&options, &[]), 0).contains("GPS"));
-    let terminal = Terminal::run(alice.home(), alice.chat(&options).get_args());
-    terminal.wait_for(SOON, "GPS data may remain in trip.zip");
+    let sent = alice.run(&options, &[]);
+    assert!(ends(&sent, 0).contains("GPS data may remain in trip.zip"));
+    assert!(!String::from_utf8_lossy(&sent.stdout).contains("GPS"), "scripts parse it");
 }

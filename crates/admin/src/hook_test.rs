@@ -77,13 +77,14 @@ fn result(chat: &Chat, hook: DeviceId, post: Post, now_ms: u64) -> Result<TestRe
     };
     let recipients = names(&audience.people);
     let owners = if calls.urgent { names(&audience.owners) } else { Vec::new() };
+    let mut warnings = post.warning_texts();
     let mut alerts: Vec<_> =
         post.explanation.into_iter().map(|alert| tested(alert, calls, &plan)).collect();
     alerts.sort_by_key(|alert| alert.effect);
     let more_alerts = alerts.len().saturating_sub(ALERTS);
     alerts.truncate(ALERTS);
     let has_anybody = !recipients.is_empty() || !owners.is_empty();
-    let caution = plan.caution.map(|it| format!("the room would be told: {}", it.text()));
+    warnings.extend(plan.caution.map(|it| format!("the room would be told: {}", it.text())));
     Ok(TestResult {
         messages: post.texts,
         files: post.attachments.into_iter().map(|file| file.name).collect(),
@@ -95,7 +96,7 @@ fn result(chat: &Chat, hook: DeviceId, post: Post, now_ms: u64) -> Result<TestRe
         recipients,
         owners,
         unreached: hook_calls::unreached(&audience, calls),
-        warnings: post.warnings.iter().map(ToString::to_string).chain(caution).collect(),
+        warnings,
     })
 }
 

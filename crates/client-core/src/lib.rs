@@ -51,11 +51,12 @@ pub use error::{ClientError, MEMBERS_ONLY};
 pub use event::{ClientEvent, Connection, Outgoing, Via};
 pub use factor::LoginFactor;
 pub use feeds::{AllDetails, DetailsUpdate, PeopleUpdate};
-pub use files::{FileError, NewFile, location_warning};
+pub use files::{FileError, NewFile};
 pub use handle::{Client, Download, Saved, Search, SearchError};
 pub use options::StartOptions;
 pub use presence::{Presence, PresenceSettings};
 pub use requests::{FactorRequest, FoundUser, NewPassword, SearchPart};
+pub use rustchat_photos::location_warning;
 pub use search::{QueryError, SearchQuery, point_in_time};
 pub use server_finder::{StandIn, stand_in};
 pub use waiting::{

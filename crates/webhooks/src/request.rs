@@ -4,6 +4,7 @@ use super::reading::{ReadAlert, Warning};
 use rustchat_chat::push::{Alert, AlertFields, AlertReport};
 use rustchat_chat::text::alert_state::StateLabel;
 use rustchat_chat::text::units::size_in_words;
+use rustchat_photos::location_warning;
 use std::fmt::Display;
 
 pub use rustchat_chat::rows::HookLayout as Layout;
@@ -114,6 +115,14 @@ pub struct Post {
     /// The whole request as one alert, for data format 7.
     pub alert: Option<Alert>,
     pub warnings: Vec<Warning>,
+}
+
+impl Post {
+    /// The warnings for the sender, including those about the attachments.
+    pub fn warning_texts(&self) -> Vec<String> {
+        let locations = self.attachments.iter().filter_map(|file| location_warning(&file.name));
+        self.warnings.iter().map(ToString::to_string).chain(locations).collect()
+    }
 }
 
 /// A text as a file.

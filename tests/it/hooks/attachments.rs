@@ -1,6 +1,6 @@
 //! Attached files: their contents, their copies, and the limits for files.
 
-use super::{Hooked, SOON, request};
+use super::{Hooked, SOON, request, warning};
 use crate::harness::{Cluster, wait_until};
 use flate2::Compression;
 use flate2::read::ZlibEncoder;
@@ -119,4 +119,20 @@ fn photos_lose_their_gps_location_and_other_files_stay_unchanged() {
     for (file, expected) in files.iter().zip(expected) {
         assert!(alice.fetch_file(&file.id) == expected, "{}", file.text);
     }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_sender_of_an_archive_is_warned_of_gps_data() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let warning_for = |name: &str| {
+        let head = format!("Content-Disposition: form-data; name=f; filename=\"{name}\"");
+        warning(
+            hooked.address(1),
+            &hooked.path,
+            &format!("--b\r\n{head}\r\n\r\n{name}\r\n--b--\r\n"),
+        )
+    };
+    assert_eq!(warning_for("db.log"), "");
+    assert!(warning_for("trip.zip").starts_with("GPS data may remain in trip.zip"));
 }

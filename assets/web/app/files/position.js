@@ -45,7 +45,7 @@ const PIECE_BYTES = 16 << 20;
 /** It bounds the work for a hostile file. */
 const BLOCKS = 256;
 
-/** As in crates/client-core/src/files/location.rs. */
+/** As in crates/photos/src/warning.rs. */
 const KEEPING_NAME =
   /\.(zip|7z|rar|tgz|tar(\.(gz|bz2|xz|zst))?|mp[4g]|m4v|mov|3gp|mkv|webm|avi|m2?ts|wmv|jxl)$/i;
 

@@ -4,7 +4,6 @@
 //! new_file     what a program wants to send → its copy and its description
 //! spool        the copies of the files that wait
 //! destination  where a file is saved
-//! location     the warning about GPS data that is not removed
 //! line         when a part may travel, and its size
 //! ```
 //!
@@ -14,14 +13,12 @@
 mod destination;
 mod error;
 mod line;
-mod location;
 mod new_file;
 mod spool;
 
 pub(crate) use destination::Destination;
 pub use error::FileError;
 pub(crate) use line::{Direction, FIRST_WINDOW, Line, Permit, Route};
-pub use location::location_warning;
 pub use new_file::NewFile;
 pub(crate) use spool::{Spool, free_copies};
 

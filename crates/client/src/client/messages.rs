@@ -198,7 +198,8 @@ impl Client {
 
     /// Copies a file to the device's directory, and sends it like a text of [`Client::write`]:
     /// exactly once, if necessary from a later process. Texts that are written later do not wait
-    /// for it. A photo is sent without the position at which it was taken.
+    /// for it. A photo is sent without the position at which it was taken. Archives and some
+    /// videos keep their GPS data.
     ///
     /// In [`Client::waiting`] and in events, its message is a text whose last line names the file.
     /// [`Client::uploads`] says how far it is, or why it was refused.

@@ -21,7 +21,7 @@ pub(super) fn header(
 ) -> Option<HeaderValue> {
     let fires = post.report.alerts.iter().any(|alert| matches!(alert, Alert::Firing(_)));
     let unreached = if fires { unreached(chat, hook, now_ms) } else { None };
-    let mut warnings: Vec<_> = post.warnings.iter().map(ToString::to_string).collect();
+    let mut warnings = post.warning_texts();
     if chat.is_unpaged_in_format_7(hook, post.alert) {
         warnings.push(format!("this webhook paged nobody; {OLD_LIMIT}"));
     }

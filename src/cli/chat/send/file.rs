@@ -19,7 +19,7 @@ use rustchat_client_core::{
 };
 use serde_json::json;
 use std::fs::Permissions;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -151,10 +151,7 @@ impl FileSender<'_> {
         self.stage = Stage::Reading { earlier: last_file(client) };
         let written = client.write_file(to, self.file()).await?;
         self.stage = Stage::Written;
-        // A nightly job would get this warning every time, and cron mails it.
-        if io::stderr().is_terminal()
-            && let Some(warning) = location_warning(&written.info.name)
-        {
+        if let Some(warning) = location_warning(&written.info.name) {
             warn(&warning);
         }
         Ok(written)
