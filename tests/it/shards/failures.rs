@@ -2,7 +2,7 @@
 //! them.
 
 use super::cluster::Settings;
-use super::disks::assert_as_planned;
+use super::disks::{assert_as_planned, dropped};
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, texts, wait_until};
 use rustchat_chat::ids::NodeId;
@@ -138,4 +138,37 @@ fn without_a_majority_a_search_has_the_part_of_the_last_server_and_says_so() {
     let (out, err) = texts(&output);
     assert_eq!(out.lines().count(), held, "{out}{err}");
     assert!(!output.status.success() && err.contains("messages are missing"), "{err}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn messages_that_survive_a_loss_on_one_server_reach_all_replicas() {
+    let mut cluster = Sharded::start(&[1, 0, 0], 1);
+    let mut history = History::fill(&cluster, 4, 1);
+    dropped(&cluster);
+    cluster.lose_disk(1);
+    history.messages.clear();
+    // Server 3 begins to stand in later than server 2, so it lacks the first new messages.
+    for (node_id, copies) in [(2, "1"), (3, "2")] {
+        cluster.set(node_id, &[("capacity", "1"), ("copies", copies)]);
+        cluster.set_all(&[("repair_after", "1s")]);
+        wait_until(SOON, "the server stands in", || {
+            (cluster.part(node_id).wanted == Slots::ALL).then_some(())
+        });
+        history.write(&cluster, node_id, 3);
+    }
+    history.delete_oldest(&cluster, 3);
+    cluster.eventually(&["member", "remove", "1", "--yes", "--accept-loss"]);
+    let check = |cluster: &Sharded, node_id| {
+        let served = history.read(cluster, node_id);
+        for (key, message) in &history.messages {
+            assert_eq!(served.get(key), Some(message), "{key:?} at server {node_id}");
+        }
+    };
+    check(&cluster, 3);
+    check(&cluster, 2);
+    wait_until(SOON, "server 3 has filled its gaps", || {
+        cluster.log(3).contains("shards.merged").then_some(())
+    });
+    assert_as_planned(&mut cluster, &history);
 }

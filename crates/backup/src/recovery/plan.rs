@@ -51,7 +51,7 @@ impl HeldHistory {
         let pending = survey.entries.iter().filter(|e| Some(e.id) > survey.checkpoint.applied);
         for command in pending.flat_map(|entry| commands(entry).unwrap_or_default().1) {
             if let Command::Shards(command) = command {
-                shards.apply(&command);
+                shards.apply(&command, survey.state.meta().format);
             }
         }
         let mut messages = vec![0; SLOTS];

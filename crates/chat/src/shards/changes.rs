@@ -16,7 +16,7 @@ impl State {
             _ => Feature::Shards,
         };
         if self.supports(feature) {
-            self.shards.apply(command);
+            self.shards.apply(command, self.meta.format);
             // The counts do not include the restored messages.
             self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });
             changes.shards = self.shards.version > 0;

@@ -6,7 +6,8 @@ mod slots;
 
 pub use slots::{RANGE_MESSAGES, SLOTS, Slot, Slots, range_of, ranges, slot_of};
 
-use crate::ids::RaftId;
+use crate::feature::Feature;
+use crate::ids::{Format, RaftId};
 
 /// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,7 +39,7 @@ pub struct Holder {
     pub held: Slots,
 }
 
-/// No effect before [`crate::feature::Feature::Shards`], or if `version` is not
+/// No effect before [`Feature::Shards`], or if `version` is not
 /// [`ShardMap::version`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShardCommand {
@@ -55,7 +56,7 @@ pub enum ShardCommand {
     /// The messages that these slots had lost were put back from a backup.
     Complete { slots: Slots },
     /// No server has the messages that the holders of these slots missed while they were down. No
-    /// effect before [`crate::feature::Feature::RecordedLosses`].
+    /// effect before [`Feature::RecordedLosses`].
     Lose { slots: Slots },
 }
 
@@ -115,13 +116,15 @@ impl ShardMap {
         self.version = self.version.wrapping_add(1);
     }
 
-    pub fn apply(&mut self, command: &ShardCommand) {
+    pub fn apply(&mut self, command: &ShardCommand, format: Format) {
         match *command {
             ShardCommand::Plan { version, .. }
             | ShardCommand::Hold { version, .. }
             | ShardCommand::Release { version, .. }
                 if version != self.version => {}
-            ShardCommand::Plan { copies, ref servers, .. } => self.plan(copies, servers.clone()),
+            ShardCommand::Plan { copies, ref servers, .. } => {
+                self.plan(copies, servers.clone(), format)
+            }
             ShardCommand::Hold { raft_id, slots, .. } => {
                 if let Some(server) = self.server_mut(raft_id) {
                     server.held |= slots & server.planned;
@@ -165,7 +168,7 @@ impl ShardMap {
         self.servers.iter_mut().find(|server| server.raft_id == raft_id)
     }
 
-    fn plan(&mut self, copies: u32, mut servers: Vec<Holder>) {
+    fn plan(&mut self, copies: u32, mut servers: Vec<Holder>, format: Format) {
         servers.sort_by_key(|server| server.raft_id);
         servers.dedup_by_key(|server| server.raft_id);
         if servers.iter().fold(Slots::NONE, |all, server| all | server.planned) != Slots::ALL {
@@ -178,8 +181,16 @@ impl ShardMap {
                 server.leaving_until_ms = before.leaving_until_ms;
             }
         }
-        let lost = servers.iter().fold(Slots::ALL, |lost, server| lost - server.held);
-        for slot in lost.iter() {
+        let unheld = |all: &[Holder]| all.iter().fold(Slots::ALL, |rest, one| rest - one.held);
+        let lost = unheld(&servers);
+        if format.supports(Feature::KeptRemains) {
+            // Servers that were copying a slot have different parts of it. As surplus copies, the
+            // parts stay until the planned servers have them.
+            for server in servers.iter_mut().filter(|server| !server.is_away) {
+                server.held |= (self.stored_by(server.raft_id) & lost) - server.planned;
+            }
+        }
+        for slot in unheld(&servers).iter() {
             // A server that was copying the slot has its newest messages.
             let new_holder = servers.iter_mut().max_by_key(|server| {
                 (self.stored_by(server.raft_id).contains(slot), server.planned.contains(slot))

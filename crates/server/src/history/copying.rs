@@ -10,7 +10,7 @@ use rustchat_store::shards::Adoption;
 use rustchat_wire::peer::history::{HistoryAnswer, Read, Span};
 
 /// Small, so that a page delays neither the disk nor the connection noticeably.
-const PAGE_BYTES: usize = 256 << 10;
+pub(super) const PAGE_BYTES: usize = 256 << 10;
 
 impl History {
     /// Copies the first of these messages, which lie in one range. Returns the next seq to copy and

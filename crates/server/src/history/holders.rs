@@ -169,7 +169,7 @@ impl HolderChooser {
         up.map(|id| self.ask(id.node_id(), Urgency::Page, payload.clone()).boxed()).collect()
     }
 
-    async fn ask(
+    pub(super) async fn ask(
         &self,
         node_id: NodeId,
         urgency: Urgency,

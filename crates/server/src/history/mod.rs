@@ -12,6 +12,7 @@ mod lost;
 mod notes;
 mod pages;
 mod pushes;
+mod remains;
 mod runs;
 mod serving;
 mod thread_finder;

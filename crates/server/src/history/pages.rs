@@ -89,6 +89,12 @@ impl History {
             }
             result => result?,
         };
+        if let FirstMessage::Lost(later) = &start
+            && let Some(answer) = self.earlier_remains(slot, &request, urgency, later).await?
+        {
+            let answer = HistoryAnswer { held_slots: Slots::ALL, ..answer };
+            start = start_of(answer, span, true).ok_or(HistoryError::NoHolder)?;
+        }
         if !is_complete && let FirstMessage::Stored(values) = &mut start {
             self.catch_up(request.applied).await?;
             let values = values.iter_mut().map(|(_, value)| value).collect();
@@ -97,7 +103,7 @@ impl History {
         Ok(start)
     }
 
-    fn keeps(&self, slot: Slot) -> bool {
+    pub(super) fn keeps(&self, slot: Slot) -> bool {
         let raft_id = self.store.identity().raft_id;
         self.state.read(|r| r.state.shards().stored_by(raft_id).contains(slot))
     }

@@ -313,7 +313,7 @@ fn servers_without_capacity_stand_in_for_a_holder_that_no_log_reaches() {
     let mut cluster = with_new_servers();
     let plan = |cluster: &Cluster| planner::next(&cluster.map, &cluster.survey, Duration::MAX, 0);
     let planned = |cluster: &mut Cluster| {
-        plan(cluster).iter().for_each(|command| cluster.map.apply(command));
+        plan(cluster).iter().for_each(|command| cluster.map.apply(command, Format::CURRENT));
         cluster.map.stored_by(RaftId(4)) | cluster.map.stored_by(RaftId(5))
     };
     assert_eq!(planned(&mut cluster), Slots::NONE);

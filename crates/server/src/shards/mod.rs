@@ -3,7 +3,7 @@
 //! ```text
 //! rounds: asks the members → survey → how much of the log is kept
 //!                                   → on the leader: planner, rendezvous → Plan, Release
-//! mover:  copies planned slots → Hold; drops released ones
+//! mover:  copies planned slots → Hold; drops released ones; merges the parts of lost ones
 //! survey → backlog:  whether a server may stop, leave, or lose its log
 //!        → catch_up: whether a member gets a snapshot, and what is lost then
 //! ```
@@ -38,7 +38,7 @@ use rustchat_chat::shards::{SLOTS, ShardCommand, ShardMap, Slots, ranges, slot_o
 use rustchat_chat::state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use survey::Survey;
+use survey::{Member, Survey};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -108,6 +108,11 @@ impl Shards {
     /// Whether a member lacks so much of the log that its history cannot be read.
     fn is_behind(&self, raft_id: RaftId) -> bool {
         self.survey.lock().members.get(&raft_id).is_some_and(|member| member.is_behind)
+    }
+
+    /// Whether a member answers, and has the newest messages of its slots.
+    fn serves(&self, raft_id: RaftId) -> bool {
+        self.survey.lock().members.get(&raft_id).is_some_and(Member::serves)
     }
 
     /// Node ID of another server that this member answers.

@@ -3,9 +3,11 @@
 use super::planner;
 use super::survey::Survey;
 use rand::RngExt as _;
-use rustchat_chat::ids::{ConversationId, LogIndex, RaftId, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, Format, LogIndex, RaftId, Seq, SeqRange};
 use rustchat_chat::scripts::seeds;
-use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};
+use rustchat_chat::shards::{
+    Holder, RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of,
+};
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -54,6 +56,10 @@ impl World {
         planner::next(&self.map, &self.survey, REPAIR_AFTER, 1000)
     }
 
+    fn apply(&mut self, command: &ShardCommand) {
+        self.map.apply(command, Format::CURRENT);
+    }
+
     fn live_copies(&self, slot: u8) -> usize {
         self.map.holders(slot).filter(|one| !self.down.contains(&one.raft_id)).count()
     }
@@ -63,7 +69,7 @@ impl World {
         let missing = (self.map.stored_by(raft_id) - self.map.held_by(raft_id)) & part;
         let is_up = !self.down.contains(&raft_id);
         let slots = missing.iter().filter(|slot| is_up && self.live_copies(*slot) > 0).collect();
-        self.map.apply(&ShardCommand::Hold { version: self.map.version, raft_id, slots });
+        self.apply(&ShardCommand::Hold { version: self.map.version, raft_id, slots });
         slots.len()
     }
 
@@ -72,7 +78,7 @@ impl World {
         let mut copied = 0;
         for _ in 0..10 {
             let command = self.next();
-            command.iter().for_each(|command| self.map.apply(command));
+            command.iter().for_each(|command| self.apply(command));
             let ids: Vec<RaftId> = self.capacities.keys().copied().collect();
             let now: u32 = ids.into_iter().map(|id| self.copy(id, Slots::ALL)).sum();
             if command.is_none() && now == 0 {
@@ -147,7 +153,7 @@ fn the_log_is_kept_for_a_holder_until_others_have_taken_over() {
     );
     world.now += Duration::from_secs(1);
     let plan = world.next().unwrap();
-    world.map.apply(&plan);
+    world.apply(&plan);
     assert_eq!(
         world.survey.slowest_keeper(&world.map, RaftId(1)),
         Some((LogIndex(applied), RaftId(5)))
@@ -163,9 +169,9 @@ fn the_log_is_kept_for_a_holder_until_others_have_taken_over() {
 #[test]
 fn a_server_that_leaves_hands_over_and_one_that_is_gone_leaves_gaps() {
     let mut world = World::new(&[1; 4], 1);
-    world.map.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 2000 });
+    world.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 2000 });
     assert_eq!((world.settle(), world.map.held_by(RaftId(4))), (64, Slots::NONE));
-    world.map.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 999 });
+    world.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 999 });
     assert_eq!((world.settle(), world.map.incomplete), (64, Slots::NONE), "it was not removed");
     let lost = world.map.held_by(RaftId(4));
     world.capacities.remove(&RaftId(4));
@@ -189,10 +195,10 @@ fn no_copy_is_given_up_before_enough_others_exist() {
                 _ => drop(world.copy(id, Slots(rng.random()))),
             }
             let before = world.map.clone();
-            earlier.iter().for_each(|late| world.map.apply(late));
+            earlier.iter().for_each(|late| world.apply(late));
             assert_eq!(world.map, before, "a late copy of a command had an effect");
             let Some(command) = world.next() else { continue };
-            world.map.apply(&command);
+            world.apply(&command);
             earlier.push(command);
             for server in &before.servers {
                 for slot in (server.held - world.map.held_by(server.raft_id)).iter() {
@@ -205,4 +211,34 @@ fn no_copy_is_given_up_before_enough_others_exist() {
         assert!(Slots::ALL.iter().all(|slot| world.live_copies(slot) == world.copies as usize));
         assert_eq!(world.map.incomplete, Slots::NONE);
     });
+}
+
+#[test]
+fn the_part_of_a_lost_slot_stays_until_the_planned_server_has_copied_it() {
+    let server = |raft_id, planned, held| Holder {
+        raft_id: RaftId(raft_id),
+        capacity: 1,
+        planned,
+        held,
+        ..Holder::default()
+    };
+    let (all, none) = (Slots::ALL, Slots::NONE);
+    // Servers 2 and 3 were copying from server 1, which is removed. Only server 3 is still planned.
+    let after_loss = |format| {
+        let servers = vec![server(1, none, all), server(2, all, none), server(3, all, none)];
+        let mut map = ShardMap { version: 1, copies: 2, servers, incomplete: none };
+        let servers = vec![server(2, none, none), server(3, all, none)];
+        map.apply(&ShardCommand::Plan { version: 1, copies: 1, servers }, format);
+        assert_eq!(map.incomplete, all);
+        map
+    };
+    assert_eq!(after_loss(Format(7)).servers, [server(2, none, none), server(3, all, all)]);
+
+    let mut map = after_loss(Format::CURRENT);
+    let release = ShardCommand::Release { version: 2, slots: all };
+    map.apply(&release, Format::CURRENT);
+    assert_eq!(map.servers, [server(2, none, all), server(3, all, none)]);
+    map.apply(&ShardCommand::Hold { version: 2, raft_id: RaftId(3), slots: all }, Format::CURRENT);
+    map.apply(&release, Format::CURRENT);
+    assert_eq!(map.servers, [server(2, none, none), server(3, all, all)]);
 }

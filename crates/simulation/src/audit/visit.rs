@@ -225,14 +225,7 @@ impl Visit {
                         it.is_cut(it.subject_of(applied).seq, u64::MAX)
                             && (!sees_all || applied.kind == Kind::Reaction)
                     });
-                    // Servers that began to copy a lost shard at different times have different
-                    // parts of it.
-                    let may_be_lost = {
-                        let model = self.reader.world.model.borrow();
-                        let history = model.at(self.reader.site);
-                        history.losses.affect(history.conversations[&id].at(message.seq).unwrap())
-                    };
-                    if !may_differ && !may_be_lost {
+                    if !may_differ {
                         self.seen.insert(
                             (self.reader.person, id, message.seq),
                             message.kind != Kind::Tombstone,
