@@ -2,6 +2,7 @@
 
 #![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
 
+use super::label::Labelled;
 use crate::outcome::{Failure, Kind};
 use age::stream::StreamWriter;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
@@ -114,18 +115,18 @@ pub struct Encrypter {
 }
 
 impl Encrypter {
-    pub fn new(recipients: &[String], file: File) -> Result<Self, Failure> {
+    pub fn new(recipients: &[String], has_files: bool, file: File) -> Result<Self, Failure> {
         let mut all =
             recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
         // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
         let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
         let own = if is_post_quantum {
             let own = pq::Identity::generate();
-            all.push(Box::new(own.to_public()));
+            all.push(Box::new(Labelled { recipient: Box::new(own.to_public()), has_files }));
             Key::from(own)
         } else {
             let own = x25519::Identity::generate();
-            all.push(Box::new(own.to_public()));
+            all.push(Box::new(Labelled { recipient: Box::new(own.to_public()), has_files }));
             Key::from(own)
         };
         let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));

@@ -2,9 +2,11 @@
 
 mod compression;
 mod encryption;
+mod label;
 
 pub use compression::Compressor;
 pub use encryption::{Encrypter, Identities};
+pub use label::has_files_by_label;
 
 use crate::console::progress::Meter;
 use crate::outcome::Failure;

@@ -5,7 +5,7 @@ use super::args::CreateArgs;
 use super::copy::CopyCommand;
 use super::plan::{KEYS_ADVICE, Plan};
 use super::report::{document, print_verdict};
-use super::rotation::Encoding;
+use super::rotation::{Encoding, Spared};
 use super::target::BackupFile;
 use super::{fetch, notify, rotation};
 use rustchat_admin_api::backup_job::{CopyState, JobReport};
@@ -47,7 +47,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         if args.keep.is_some() { rotation::delete_abandoned(&dir)? } else { Vec::new() };
     let unnamed = dir.join(rotation::UNNAMED);
     let target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), plan.compress, reserve)?;
-    let mut download = Download::new(&plan, &dir, target)?;
+    let mut download = Download::new(&plan, &dir, target, !args.without_files)?;
     if let Some(stopped) = stopped {
         from_stopped(args, stopped, &mut download)?;
     } else {
@@ -69,9 +69,6 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
     let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), encoding));
     let file = args.out.clone().unwrap_or_else(named);
-    if args.out.is_none() && encoding.is_encrypted && checked.head.without_files {
-        rotation::mark_without_files(&file)?;
-    }
     target.persist(&file)?;
     if !args.json {
         let compressed = if encoding.is_compressed { ", compressed" } else { "" };
@@ -99,11 +96,18 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         Some(keep) => {
             let pruned = rotation::prune(&dir, &prefix, &file, keep.get())?;
             deleted.extend(pruned.deleted);
-            if let Some(spared) = pruned.spared {
-                warn(&format!(
+            match pruned.spared {
+                Some(Spared::LastWithFiles(file)) => warn(&format!(
                     "{} is kept in addition to --keep {keep}, because no later backup has files",
-                    spared.display()
-                ));
+                    file.display()
+                )),
+                Some(Spared::LargestUnknown(file)) => warn(&format!(
+                    "no backup is known to have files, because versions before 0.5.0 did not record \
+                     that in encrypted backups. The largest is kept: {}. If you need the files, \
+                     make a backup without --without-files; otherwise delete that one",
+                    file.display()
+                )),
+                None => {}
             }
         }
         None if args.stale_ok => warn("with --stale-ok, this backup may lack recent messages"),
@@ -137,6 +141,7 @@ struct Download<'a> {
     plan: &'a Plan,
     dir: &'a Path,
     target: BackupFile,
+    has_files: bool,
     /// The first bytes, while the recipients depend on a header that is not complete yet.
     held: Option<Vec<u8>>,
     /// The job has no keys, and must not write an unencrypted backup.
@@ -146,8 +151,14 @@ struct Download<'a> {
 }
 
 impl<'a> Download<'a> {
-    fn new(plan: &'a Plan, dir: &'a Path, target: BackupFile) -> Result<Self, Failure> {
-        let mut download = Self { plan, dir, target, held: None, lacks_keys: false, server: None };
+    fn new(
+        plan: &'a Plan,
+        dir: &'a Path,
+        target: BackupFile,
+        has_files: bool,
+    ) -> Result<Self, Failure> {
+        let mut download =
+            Self { plan, dir, target, has_files, held: None, lacks_keys: false, server: None };
         match plan.recipients() {
             Some(recipients) => download.encrypt(recipients)?,
             None => download.held = Some(Vec::new()),
@@ -163,7 +174,7 @@ impl<'a> Download<'a> {
             }
             found
         };
-        self.target.encrypt(recipients, configuration)
+        self.target.encrypt(recipients, self.has_files, configuration)
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {

@@ -42,23 +42,19 @@ pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
     format!("{prefix}{}.backup{compressed}{encrypted}", now.strftime(TIME))
 }
 
-/// The hidden, empty file that says that an encrypted backup has no files. The rotation cannot read
-/// the header of such a backup.
-fn marker_of(backup: &Path) -> PathBuf {
-    let name = backup.file_name().unwrap_or_default().to_string_lossy();
-    backup.with_file_name(format!(".{name}.without-files"))
-}
-
-pub(super) fn mark_without_files(backup: &Path) -> Result<(), Failure> {
-    let marker = marker_of(backup);
-    fs::write(&marker, "").map_err(|why| failed(&marker, &why))
-}
-
 /// The result of [`prune`].
 pub(super) struct Pruned {
     pub deleted: Vec<PathBuf>,
-    /// The last backup with files, if it was due for deletion.
-    pub spared: Option<PathBuf>,
+    pub spared: Option<Spared>,
+}
+
+/// A backup that stays whatever its age, because no other one is known to have files.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Spared {
+    /// It was due for deletion.
+    LastWithFiles(PathBuf),
+    /// Of the backups that may have files, it is the most likely to.
+    LargestUnknown(PathBuf),
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back, and
@@ -67,20 +63,31 @@ pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result
     let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
-    let kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
-    let keeps_files = has_files(new) || kept.iter().any(|file| has_files(file));
-    let last_with_files =
-        if keeps_files { None } else { backups.iter().rposition(|file| has_files(file)) };
-    let spared = last_with_files.map(|at| backups.remove(at));
-    let deleted = delete(backups)?;
-    delete(deleted.iter().map(|backup| marker_of(backup)).filter(|it| it.exists()).collect())?;
-    Ok(Pruned { deleted, spared })
+    let mut kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
+    kept.push(new.to_owned());
+    let spared = to_spare(&backups, &kept);
+    if let Some(Spared::LastWithFiles(spared) | Spared::LargestUnknown(spared)) = &spared {
+        backups.retain(|file| file != spared);
+    }
+    Ok(Pruned { deleted: delete(backups)?, spared })
 }
 
-/// Whether a backup was made without `--without-files`. False if it is unreadable.
-fn has_files(backup: &Path) -> bool {
+fn to_spare(due: &[PathBuf], kept: &[PathBuf]) -> Option<Spared> {
+    if kept.iter().rev().any(|file| has_files(file) == Some(true)) {
+        return None;
+    }
+    if let Some(last) = due.iter().rfind(|file| has_files(file) == Some(true)) {
+        return Some(Spared::LastWithFiles(last.clone()));
+    }
+    let unknown = due.iter().chain(kept).filter(|file| has_files(file).is_none());
+    let largest = unknown.max_by_key(|file| file.metadata().map_or(0, |it| it.len()));
+    largest.cloned().map(Spared::LargestUnknown)
+}
+
+/// Whether a backup was made without `--without-files`. `None` if it is encrypted and does not say.
+fn has_files(backup: &Path) -> Option<bool> {
     if backup.to_string_lossy().ends_with(ENCRYPTED) {
-        return !marker_of(backup).exists();
+        return backup_file::has_files_by_label(backup);
     }
     let header = || {
         let mut reader = backup_file::open(backup, &[]).ok()?;
@@ -92,7 +99,7 @@ fn has_files(backup: &Path) -> bool {
         }
         None
     };
-    header().is_some_and(|header| !header.without_files)
+    Some(header().is_some_and(|header| !header.without_files))
 }
 
 /// The time in the part of a backup's name that follows the prefix.
@@ -163,6 +170,7 @@ mod tests {
         let newest = |cluster| newest_if_encrypted(dir.path(), cluster).unwrap();
         assert!(newest("west").unwrap().to_string_lossy().ends_with("04.000Z.backup.age"));
         assert_eq!(newest("we"), None);
+        encrypt(&new, true);
         assert_eq!(prune(dir.path(), &own, &new, 3).unwrap().deleted, [oldest]);
         assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
         assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().deleted.len(), 2);
@@ -170,25 +178,47 @@ mod tests {
         assert!(new.exists());
     }
 
+    /// Writes a backup that is encrypted to a new key.
+    fn encrypt(path: &Path, has_files: bool) {
+        let recipient = age::pq::Identity::generate().to_public().to_string();
+        let file = fs::File::create(path).unwrap();
+        backup_file::Encrypter::new(&[recipient], has_files, file).unwrap().finish().unwrap();
+    }
+
+    fn encrypted_at(dir: &Path, second: i64) -> PathBuf {
+        let encoding = Encoding { is_compressed: true, is_encrypted: true };
+        dir.join(name("west-", Timestamp::from_second(second).unwrap(), encoding))
+    }
+
     #[test]
     fn the_last_encrypted_backup_with_files_outlasts_those_without() {
         let dir = tempfile::tempdir().unwrap();
-        let encoding = Encoding { is_compressed: true, is_encrypted: true };
-        let mut files = Vec::new();
-        let mut results = Vec::new();
-        for (second, without_files) in (0..).zip([false, true, true, true, false]) {
-            let now = Timestamp::from_second(second).unwrap();
-            let new = dir.path().join(name("west-", now, encoding));
-            fs::write(&new, "").unwrap();
-            if without_files {
-                mark_without_files(&new).unwrap();
-            }
-            let Pruned { deleted, spared } = prune(dir.path(), "west-", &new, 2).unwrap();
-            files.push(new);
-            let index = |file: PathBuf| files.iter().position(|it| *it == file).unwrap();
-            results.push((Vec::from_iter(deleted.into_iter().map(index)), spared.map(index)));
+        let at = |second| encrypted_at(dir.path(), second);
+        let add = |second, has_files| {
+            encrypt(&at(second), has_files);
+            let Pruned { deleted, spared } = prune(dir.path(), "west-", &at(second), 2).unwrap();
+            (deleted, spared)
+        };
+        let first = || Some(Spared::LastWithFiles(at(0)));
+        assert_eq!([add(0, true), add(1, false)], [(vec![], None), (vec![], None)]);
+        assert_eq!(add(2, false), (vec![], first()));
+        assert_eq!(add(3, false), (vec![at(1)], first()));
+        assert_eq!(add(4, true), (vec![at(0), at(2)], None));
+    }
+
+    #[test]
+    fn the_largest_encrypted_backup_of_an_earlier_version_stays_until_one_has_files() {
+        let dir = tempfile::tempdir().unwrap();
+        let at = |second| encrypted_at(dir.path(), second);
+        for (second, bytes) in (0..).zip([10, 500, 20, 30]) {
+            fs::write(at(second), vec![b'x'; bytes]).unwrap();
         }
-        assert_eq!(results[2..], [(vec![], Some(0)), (vec![1], Some(0)), (vec![0, 2], None)]);
-        assert_eq!(list(dir.path(), |name| name.starts_with('.')).unwrap(), [marker_of(&files[3])]);
+        let add = |second, has_files| {
+            encrypt(&at(second), has_files);
+            let Pruned { deleted, spared } = prune(dir.path(), "west-", &at(second), 2).unwrap();
+            (deleted, spared)
+        };
+        assert_eq!(add(4, false), (vec![at(0), at(2)], Some(Spared::LargestUnknown(at(1)))));
+        assert_eq!(add(5, true), (vec![at(1), at(3)], None));
     }
 }

@@ -72,12 +72,13 @@ impl BackupFile {
     pub(super) fn encrypt(
         &mut self,
         recipients: &[String],
+        has_files: bool,
         configuration: impl FnOnce() -> Option<Vec<u8>>,
     ) -> Result<(), Failure> {
         if recipients.is_empty() {
             return Ok(());
         }
-        self.encrypter = Some(Encrypter::new(recipients, self.file.try_clone()?)?);
+        self.encrypter = Some(Encrypter::new(recipients, has_files, self.file.try_clone()?)?);
         if let Some(configuration) = configuration() {
             let size = size_in_words(configuration.len() as u64);
             self.configuration = WithConfiguration::new(configuration);

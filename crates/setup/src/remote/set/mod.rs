@@ -141,7 +141,7 @@ fn wish(args: &SetArgs, new_key: Option<&NewKey>) -> Result<Wish, Failure> {
     let recipients: Vec<_> = recipients.collect();
     if !recipients.is_empty() {
         // Rejects keys that the nightly job would reject.
-        Encrypter::new(&recipients, tempfile::tempfile()?)?;
+        Encrypter::new(&recipients, true, tempfile::tempfile()?)?;
     }
     let certificate = read_certificate(args.tls_cert.as_deref().zip(args.tls_key.as_deref()))?;
     Ok(Wish {
