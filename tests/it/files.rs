@@ -417,10 +417,10 @@ fn a_script_is_warned_of_gps_data_in_an_archive() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
     let alice = cluster.person("alice");
-    let archive = alice.home().join("trip.zip");
-    std::fs::write(&archive, "photos").unwrap();
+    let archive = alice.home().join("trip");
+    std::fs::write(&archive, "PK\x03\x04photos").unwrap();
     let options = ["--send", "alice", "--file", archive.to_str().unwrap()];
     let sent = alice.run(&options, &[]);
-    assert!(ends(&sent, 0).contains("GPS data may remain in trip.zip"));
+    assert!(ends(&sent, 0).contains("GPS data may remain in trip"));
     assert!(!String::from_utf8_lossy(&sent.stdout).contains("GPS"), "scripts parse it");
 }

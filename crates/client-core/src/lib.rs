@@ -56,7 +56,6 @@ pub use handle::{Client, Download, Saved, Search, SearchError};
 pub use options::StartOptions;
 pub use presence::{Presence, PresenceSettings};
 pub use requests::{FactorRequest, FoundUser, NewPassword, SearchPart};
-pub use rustchat_photos::location_warning;
 pub use search::{QueryError, SearchQuery, point_in_time};
 pub use server_finder::{StandIn, stand_in};
 pub use waiting::{

@@ -55,6 +55,8 @@ pub struct WaitingMessage {
 pub struct WrittenFile {
     pub id: LocalId,
     pub info: FileInfo,
+    /// For the sender, if GPS data may remain in the file.
+    pub warning: Option<String>,
 }
 
 /// The file of a [`WaitingMessage`].

@@ -9,4 +9,4 @@ mod warning;
 
 pub use png::WithoutPosition;
 pub use position::remove_position;
-pub use warning::location_warning;
+pub use warning::{SNIFFED_BYTES, location_warning};

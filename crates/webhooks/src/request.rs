@@ -68,6 +68,8 @@ pub struct Attachment {
     pub start: u64,
     pub size: u64,
     pub(super) is_whole: bool,
+    /// Up to [`rustchat_photos::SNIFFED_BYTES`].
+    pub(super) beginning: Vec<u8>,
 }
 
 impl Attachment {
@@ -120,7 +122,10 @@ pub struct Post {
 impl Post {
     /// The warnings for the sender, including those about the attachments.
     pub fn warning_texts(&self) -> Vec<String> {
-        let locations = self.attachments.iter().filter_map(|file| location_warning(&file.name));
+        let locations = self
+            .attachments
+            .iter()
+            .filter_map(|file| location_warning(&file.name, &file.beginning));
         self.warnings.iter().map(ToString::to_string).chain(locations).collect()
     }
 }

@@ -135,4 +135,9 @@ fn the_sender_of_an_archive_is_warned_of_gps_data() {
     };
     assert_eq!(warning_for("db.log"), "");
     assert!(warning_for("trip.zip").starts_with("GPS data may remain in trip.zip"));
+    let unnamed =
+        warning(hooked.address(1), &hooked.path, &format!("PK\x03\x04{}", "\0".repeat(99)));
+    assert!(unnamed.starts_with("GPS data may remain in file.zip"), "{unnamed}");
+    let video = warning(hooked.address(1), &hooked.path, &format!("FLV\x01{}", "\0".repeat(99)));
+    assert!(video.starts_with("GPS data may remain in file.bin"), "{video}");
 }

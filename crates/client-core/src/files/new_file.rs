@@ -11,7 +11,7 @@ use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_os::threads;
-use rustchat_photos::{WithoutPosition, remove_position};
+use rustchat_photos::{SNIFFED_BYTES, WithoutPosition, location_warning, remove_position};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::PathBuf;
@@ -45,6 +45,7 @@ pub(crate) struct Copied {
     pub draft: Draft,
     pub info: FileInfo,
     pub text: Body,
+    pub warning: Option<String>,
 }
 
 impl NewFile {
@@ -158,6 +159,7 @@ impl NewFile {
         let mut draft = spool.create().map_err(not_written)?;
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, WithoutPosition::new(reader));
         let mut size = 0;
+        let mut beginning = Vec::new();
         loop {
             if stop.is_cancelled() {
                 return Err(ClientError::Closed.into());
@@ -173,6 +175,7 @@ impl NewFile {
             if size > limits::LARGEST_FILE {
                 return Err(TOO_LARGE);
             }
+            beginning.extend(data.iter().take(SNIFFED_BYTES - beginning.len()));
             draft.file.write_all(data).map_err(not_written)?;
             reader.consume(length);
             if size % SYNC_BYTES < length as u64 {
@@ -190,7 +193,8 @@ impl NewFile {
         spool.sync(&draft).map_err(not_written)?;
         let text = Body::text(text).referring_to(self.reply_to).with_must_page(self.must_page);
         let text = self.thread.into_iter().fold(text, Body::in_thread);
-        Ok(Copied { draft, info, text })
+        let warning = location_warning(&info.name, &beginning);
+        Ok(Copied { draft, info, text, warning })
     }
 }
 

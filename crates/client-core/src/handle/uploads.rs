@@ -48,7 +48,7 @@ impl Client {
             let id = queue.write_file(to, copied.text, now_ms(), file)?;
             copied.draft.keep();
             shared.file_written.notify_one();
-            Ok(WrittenFile { id, info: copied.info })
+            Ok(WrittenFile { id, info: copied.info, warning: copied.warning })
         });
         Ok(written.await?)
     }

@@ -3,12 +3,12 @@
 use super::for_seeds;
 use crate::NewFile;
 use crate::files::Spool;
-use crate::location_warning;
 use flate2::Compression;
 use flate2::read::ZlibEncoder;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use rustchat_chat::files::FileInfo;
+use rustchat_photos::location_warning;
 use std::io::Read;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
@@ -233,7 +233,11 @@ fn senders_are_warned_of_files_that_may_keep_a_location() {
     let shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
     for (list, is_warned) in [("may_keep_location", true), ("no_warning", false)] {
         for name in shared[list].as_array().unwrap() {
-            assert_eq!(location_warning(name.as_str().unwrap()).is_some(), is_warned, "{name}");
+            assert_eq!(
+                location_warning(name.as_str().unwrap(), &[]).is_some(),
+                is_warned,
+                "{name}"
+            );
         }
     }
 }

@@ -77,8 +77,8 @@ pub(crate) enum UploadStep {
     Found { files: Vec<LocalFile>, caption: String },
     /// The command may mean these files, with the caption of the last. Nothing is sent.
     Unclear(Vec<AttachedFiles>),
-    /// The next file is in the outbox.
-    Stored,
+    /// The next file is in the outbox. It may come with a warning for the sender.
+    Stored(Option<String>),
     /// The other files are not sent.
     Failed(String),
 }

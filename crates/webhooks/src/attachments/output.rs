@@ -3,6 +3,7 @@
 use crate::hashing::{combine, hash};
 use crate::request::{Attachment, Request, kept_bytes};
 use rustchat_chat::files::safe_name;
+use rustchat_photos::SNIFFED_BYTES;
 
 /// Files of one request: twice as many as Discord takes. One further entry stands for all others.
 pub(super) const ATTACHMENTS: usize = 20;
@@ -42,7 +43,13 @@ impl Output {
         if index <= ATTACHMENTS {
             let name = safe_name(name);
             let start = self.position;
-            self.attachments.push(Attachment { name, start, size: 0, is_whole: false });
+            self.attachments.push(Attachment {
+                name,
+                start,
+                size: 0,
+                is_whole: false,
+                beginning: Vec::new(),
+            });
         }
         index
     }
@@ -51,6 +58,7 @@ impl Output {
         self.hasher.update(bytes);
         let is_surplus = self.attachments.len() > ATTACHMENTS;
         let Some(file) = self.attachments.last_mut() else { return };
+        file.beginning.extend(bytes.iter().take(SNIFFED_BYTES - file.beginning.len()));
         file.size += bytes.len() as u64;
         if !is_surplus && file.size <= self.largest_file {
             self.contents.extend_from_slice(bytes);

@@ -15,7 +15,7 @@ use rustchat_cli_core::console::signals::Signals;
 use rustchat_cli_core::outcome::{Failure, Outcome};
 use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
-    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile, location_warning,
+    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
 };
 use serde_json::json;
 use std::fs::Permissions;
@@ -151,8 +151,8 @@ impl FileSender<'_> {
         self.stage = Stage::Reading { earlier: last_file(client) };
         let written = client.write_file(to, self.file()).await?;
         self.stage = Stage::Written;
-        if let Some(warning) = location_warning(&written.info.name) {
-            warn(&warning);
+        if let Some(warning) = &written.warning {
+            warn(warning);
         }
         Ok(written)
     }

@@ -6,7 +6,7 @@ use crate::chat::model::Answered;
 use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Msg, UploadStep};
 use crate::chat::request::Request;
-use rustchat_client_core::{Client, FileError, NewFile, Recipient};
+use rustchat_client_core::{Client, FileError, NewFile, Recipient, WrittenFile};
 use rustchat_os::threads;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -58,8 +58,9 @@ impl Copier {
         }
         for file in files {
             let caption = std::mem::take(&mut caption);
-            self.write(file, &caption, must_page, answered).await.map_err(|why| why.to_string())?;
-            self.report(id, UploadStep::Stored).await;
+            let written = self.write(file, &caption, must_page, answered).await;
+            let warning = written.map_err(|why| why.to_string())?.warning;
+            self.report(id, UploadStep::Stored(warning)).await;
         }
         Ok(())
     }
@@ -70,7 +71,7 @@ impl Copier {
         caption: &str,
         must_page: bool,
         answered: Option<Answered>,
-    ) -> Result<(), FileError> {
+    ) -> Result<WrittenFile, FileError> {
         let file = match file {
             LocalFile::Path { path, .. } => NewFile::from_path(path),
             _ if file.size() == 0 => return Err(FileError::CopyLost),
@@ -88,7 +89,7 @@ impl Copier {
         if self.cancel.is_cancelled() && !self.stop.is_cancelled() {
             self.client.withdraw(written.id).await?;
         }
-        Ok(())
+        Ok(written)
     }
 
     async fn report(&self, id: u64, step: UploadStep) {

@@ -7,7 +7,6 @@ use crate::chat::model::{Answered, Chat, Model, Scroll};
 use crate::chat::msg::UploadStep;
 use crate::chat::text::long;
 use rustchat_chat::limits;
-use rustchat_client_core::location_warning;
 
 /// Files that fail within this time after Enter return to an empty input, in milliseconds. Later
 /// they would join a message that they were not meant for.
@@ -67,19 +66,10 @@ pub(super) fn discard(model: &mut Model, all: bool, effects: &mut Vec<Effect>) -
     !names.is_empty()
 }
 
-/// Warns of GPS data in the file of this upload that was just stored.
-fn warn_of_location(model: &mut Model, id: u64) {
-    let uploads = model.chats.iter().flat_map(|chat| &chat.draft.tray.uploads);
-    let stored = uploads.filter(|upload| upload.id == id).find_map(|upload| upload.files.first());
-    if let Some(warning) = stored.and_then(|file| location_warning(file.name())) {
-        model.show_info(warning);
-    }
-}
-
 pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
     model.mark_unsaved();
-    if matches!(step, UploadStep::Stored) {
-        warn_of_location(model, id);
+    if let UploadStep::Stored(Some(warning)) = &step {
+        model.show_info(warning.clone());
     }
     let open = model.chats.open_key();
     let found = model.chats.iter_mut().find_map(|chat| {
@@ -98,8 +88,8 @@ pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
             upload.files = files;
             upload.caption = caption;
         }
-        UploadStep::Stored if upload.files.len() <= 1 => return,
-        UploadStep::Stored => {
+        UploadStep::Stored(_) if upload.files.len() <= 1 => return,
+        UploadStep::Stored(_) => {
             upload.files.remove(0);
             upload.caption.clear();
             upload.command = None;

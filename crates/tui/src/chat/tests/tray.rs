@@ -102,9 +102,9 @@ fn the_sender_of_an_archive_is_told_that_gps_data_may_remain() {
     b.effects.clear();
     b.keys("enter");
     let upload = b.upload();
-    step(&mut b, &upload, UploadStep::Stored);
+    step(&mut b, &upload, UploadStep::Stored(None));
     assert!(!b.screen().contains("GPS"));
-    step(&mut b, &upload, UploadStep::Stored);
+    step(&mut b, &upload, UploadStep::Stored(Some("GPS data may remain in trip.zip".into())));
     b.shows("GPS data may remain in trip.zip");
 }
 
@@ -121,7 +121,7 @@ fn a_file_that_fails_does_not_join_the_next_message() {
     let upload = b.upload();
     assert_eq!(upload.caption, "see both");
     b.shows("Reading a.log and 1 more");
-    step(&mut b, &upload, UploadStep::Stored);
+    step(&mut b, &upload, UploadStep::Stored(None));
     step(&mut b, &upload, UploadStep::Failed("full".into()));
     b.keys("enter");
     assert_eq!(b.sent(), ["next"]);
@@ -181,7 +181,7 @@ fn an_image_alone_is_a_draft_and_leaves_the_disk_once_it_is_sent() {
     b.keys("ctrl+n /retry enter");
     let upload = b.upload();
     assert_eq!(upload.files, [image()]);
-    step(&mut b, &upload, UploadStep::Stored);
+    step(&mut b, &upload, UploadStep::Stored(None));
     file.save(b.model.memory()).unwrap();
     assert_eq!(std::fs::read_dir(dir.path().join("attachments")).unwrap().count(), 0);
 }
