@@ -116,21 +116,7 @@ pub struct Encrypter {
 
 impl Encrypter {
     pub fn new(recipients: &[String], has_files: bool, file: File) -> Result<Self, Failure> {
-        let mut all =
-            recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
-        // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
-        let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
-        let own = if is_post_quantum {
-            let own = pq::Identity::generate();
-            all.push(Box::new(Labelled { recipient: Box::new(own.to_public()), has_files }));
-            Key::from(own)
-        } else {
-            let own = x25519::Identity::generate();
-            all.push(Box::new(Labelled { recipient: Box::new(own.to_public()), has_files }));
-            Key::from(own)
-        };
-        let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));
-        let encryptor = encryptor.map_err(|why| Failure::usage(format!("--recipient: {why}")))?;
+        let (encryptor, own) = encryptor(recipients, has_files)?;
         Ok(Self { writer: encryptor.wrap_output(file)?, own })
     }
 
@@ -143,6 +129,28 @@ impl Encrypter {
         self.writer.finish()?;
         Ok(Identities { keys: vec![self.own] })
     }
+}
+
+/// Fails unless a backup can be encrypted to these keys. No keys mean no encryption.
+pub fn check_recipients(recipients: &[String]) -> Result<(), Failure> {
+    encryptor(recipients, true).map(drop)
+}
+
+/// Returns [`Encrypter::own`] too.
+fn encryptor(recipients: &[String], has_files: bool) -> Result<(Encryptor, Key), Failure> {
+    let mut all = recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
+    // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
+    let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
+    let (recipient, own): (Box<dyn Recipient>, _) = if is_post_quantum {
+        let own = pq::Identity::generate();
+        (Box::new(own.to_public()), Key::from(own))
+    } else {
+        let own = x25519::Identity::generate();
+        (Box::new(own.to_public()), Key::from(own))
+    };
+    all.push(Box::new(Labelled { recipient, has_files }));
+    let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));
+    Ok((encryptor.map_err(|why| Failure::usage(format!("--recipient: {why}")))?, own))
 }
 
 fn recipient(text: &str) -> Result<Box<dyn Recipient>, Failure> {

@@ -5,7 +5,7 @@ mod encryption;
 mod label;
 
 pub use compression::Compressor;
-pub use encryption::{Encrypter, Identities};
+pub use encryption::{Encrypter, Identities, check_recipients};
 pub use label::has_files_by_label;
 
 use crate::console::progress::Meter;

@@ -5,13 +5,14 @@ use super::args::CreateArgs;
 use super::copy::CopyCommand;
 use super::plan::{KEYS_ADVICE, Plan};
 use super::report::{document, print_verdict};
-use super::rotation::{Encoding, Spared};
+use super::rotation::Encoding;
 use super::target::BackupFile;
 use super::{fetch, notify, rotation};
 use rustchat_admin_api::backup_job::{CopyState, JobReport};
 use rustchat_backup::{Header, of_stopped, peek_header};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
+use rustchat_cli_core::backup_file::check_recipients;
 use rustchat_cli_core::backup_file::verify;
 use rustchat_cli_core::connection::api::endpoints;
 use rustchat_cli_core::connection::http::Endpoint;
@@ -47,7 +48,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         if args.keep.is_some() { rotation::delete_abandoned(&dir)? } else { Vec::new() };
     let unnamed = dir.join(rotation::UNNAMED);
     let target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), plan.compress, reserve)?;
-    let mut download = Download::new(&plan, &dir, target, !args.without_files)?;
+    let mut download = Download::new(&plan, &dir, target)?;
     if let Some(stopped) = stopped {
         from_stopped(args, stopped, &mut download)?;
     } else {
@@ -96,18 +97,19 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         Some(keep) => {
             let pruned = rotation::prune(&dir, &prefix, &file, keep.get())?;
             deleted.extend(pruned.deleted);
-            match pruned.spared {
-                Some(Spared::LastWithFiles(file)) => warn(&format!(
-                    "{} is kept in addition to --keep {keep}, because no later backup has files",
-                    file.display()
-                )),
-                Some(Spared::LargestUnknown(file)) => warn(&format!(
-                    "no backup is known to have files, because versions before 0.5.0 did not record \
-                     that in encrypted backups. The largest is kept: {}. If you need the files, \
-                     make a backup without --without-files; otherwise delete that one",
-                    file.display()
-                )),
-                None => {}
+            if let Some(spared) = pruned.spared {
+                warn(&format!(
+                    "{} is kept in addition to --keep {keep}, because no later backup is known to \
+                     have all files",
+                    spared.display()
+                ));
+            }
+            for unknown in pruned.unknown {
+                warn(&format!(
+                    "{} is kept in addition to --keep {keep}, because it may be the last backup \
+                     with files: make a backup with files, or delete this one",
+                    unknown.display()
+                ));
             }
         }
         None if args.stale_ok => warn("with --stale-ok, this backup may lack recent messages"),
@@ -141,8 +143,7 @@ struct Download<'a> {
     plan: &'a Plan,
     dir: &'a Path,
     target: BackupFile,
-    has_files: bool,
-    /// The first bytes, while the recipients depend on a header that is not complete yet.
+    /// The first bytes, until the header is complete. The encryption depends on it.
     held: Option<Vec<u8>>,
     /// The job has no keys, and must not write an unencrypted backup.
     lacks_keys: bool,
@@ -151,22 +152,15 @@ struct Download<'a> {
 }
 
 impl<'a> Download<'a> {
-    fn new(
-        plan: &'a Plan,
-        dir: &'a Path,
-        target: BackupFile,
-        has_files: bool,
-    ) -> Result<Self, Failure> {
-        let mut download =
-            Self { plan, dir, target, has_files, held: None, lacks_keys: false, server: None };
-        match plan.recipients() {
-            Some(recipients) => download.encrypt(recipients)?,
-            None => download.held = Some(Vec::new()),
+    fn new(plan: &'a Plan, dir: &'a Path, target: BackupFile) -> Result<Self, Failure> {
+        if let Some(recipients) = plan.recipients() {
+            check_recipients(recipients)?;
         }
-        Ok(download)
+        let held = plan.recipients().is_none_or(|recipients| !recipients.is_empty()).then(Vec::new);
+        Ok(Self { plan, dir, target, held, lacks_keys: false, server: None })
     }
 
-    fn encrypt(&mut self, recipients: &[String]) -> Result<(), Failure> {
+    fn encrypt(&mut self, recipients: &[String], head: &Header) -> Result<(), Failure> {
         let configuration = || {
             let found = self.plan.is_of_installed.then(of_this_server)?;
             if found.is_none() {
@@ -174,16 +168,17 @@ impl<'a> Download<'a> {
             }
             found
         };
-        self.target.encrypt(recipients, self.has_files, configuration)
+        self.target.encrypt(recipients, rotation::has_all_files(head), configuration)
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         let Some(held) = &mut self.held else { return self.target.write(bytes) };
         held.extend_from_slice(bytes);
         let Some(head) = peek_header(held)? else { return Ok(()) };
-        let recipients = self.plan.inherited(&head, self.dir);
+        let plan = self.plan;
+        let recipients = plan.recipients().map_or_else(|| plan.inherited(&head, self.dir), Ok);
         self.lacks_keys = recipients.as_ref().is_err_and(|why| why.kind == Kind::Refused);
-        self.encrypt(recipients?)?;
+        self.encrypt(recipients?, &head)?;
         self.target.write(&self.held.take().unwrap_or_default())
     }
 }

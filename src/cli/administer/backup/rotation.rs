@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
-use rustchat_backup::peek_header;
+use rustchat_backup::{Header, peek_header};
 use rustchat_cli_core::backup_file;
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::outcome::Failure;
@@ -45,16 +45,10 @@ pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
 /// The result of [`prune`].
 pub(super) struct Pruned {
     pub deleted: Vec<PathBuf>,
-    pub spared: Option<Spared>,
-}
-
-/// A backup that stays whatever its age, because no other one is known to have files.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Spared {
-    /// It was due for deletion.
-    LastWithFiles(PathBuf),
-    /// Of the backups that may have files, it is the most likely to.
-    LargestUnknown(PathBuf),
+    /// The last backup with files, if it was due for deletion.
+    pub spared: Option<PathBuf>,
+    /// Backups that were due for deletion, but may be the last with files.
+    pub unknown: Vec<PathBuf>,
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back, and
@@ -63,28 +57,23 @@ pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result
     let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
-    let mut kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
-    kept.push(new.to_owned());
-    let spared = to_spare(&backups, &kept);
-    if let Some(Spared::LastWithFiles(spared) | Spared::LargestUnknown(spared)) = &spared {
-        backups.retain(|file| file != spared);
+    let kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
+    let is_full = |file: &Path| has_files(file) == Some(true);
+    let (mut spared, mut unknown) = (None, Vec::new());
+    if !is_full(new) && !kept.iter().any(|file| is_full(file)) {
+        let last = backups.iter().rposition(|file| is_full(file));
+        spared = last.map(|at| backups.remove(at));
+        unknown.extend(backups.extract_if(last.unwrap_or(0).., |file| has_files(file).is_none()));
     }
-    Ok(Pruned { deleted: delete(backups)?, spared })
+    Ok(Pruned { deleted: delete(backups)?, spared, unknown })
 }
 
-fn to_spare(due: &[PathBuf], kept: &[PathBuf]) -> Option<Spared> {
-    if kept.iter().rev().any(|file| has_files(file) == Some(true)) {
-        return None;
-    }
-    if let Some(last) = due.iter().rfind(|file| has_files(file) == Some(true)) {
-        return Some(Spared::LastWithFiles(last.clone()));
-    }
-    let unknown = due.iter().chain(kept).filter(|file| has_files(file).is_none());
-    let largest = unknown.max_by_key(|file| file.metadata().map_or(0, |it| it.len()));
-    largest.cloned().map(Spared::LargestUnknown)
+/// Whether a backup has the files of all shards.
+pub(super) fn has_all_files(header: &Header) -> bool {
+    !header.without_files && header.missing_slots.is_empty()
 }
 
-/// Whether a backup was made without `--without-files`. `None` if it is encrypted and does not say.
+/// The same for a file. `None` if it is encrypted and does not say.
 fn has_files(backup: &Path) -> Option<bool> {
     if backup.to_string_lossy().ends_with(ENCRYPTED) {
         return backup_file::has_files_by_label(backup);
@@ -99,7 +88,7 @@ fn has_files(backup: &Path) -> Option<bool> {
         }
         None
     };
-    Some(header().is_some_and(|header| !header.without_files))
+    Some(header().is_some_and(|header| has_all_files(&header)))
 }
 
 /// The time in the part of a backup's name that follows the prefix.
@@ -190,35 +179,34 @@ mod tests {
         dir.join(name("west-", Timestamp::from_second(second).unwrap(), encoding))
     }
 
-    #[test]
-    fn the_last_encrypted_backup_with_files_outlasts_those_without() {
-        let dir = tempfile::tempdir().unwrap();
-        let at = |second| encrypted_at(dir.path(), second);
-        let add = |second, has_files| {
-            encrypt(&at(second), has_files);
-            let Pruned { deleted, spared } = prune(dir.path(), "west-", &at(second), 2).unwrap();
-            (deleted, spared)
-        };
-        let first = || Some(Spared::LastWithFiles(at(0)));
-        assert_eq!([add(0, true), add(1, false)], [(vec![], None), (vec![], None)]);
-        assert_eq!(add(2, false), (vec![], first()));
-        assert_eq!(add(3, false), (vec![at(1)], first()));
-        assert_eq!(add(4, true), (vec![at(0), at(2)], None));
+    /// Adds a backup and keeps two. Returns the times of the deleted, spared and unknown backups.
+    fn rotate(dir: &Path, second: i64, has_files: bool) -> [Vec<i64>; 3] {
+        let new = encrypted_at(dir, second);
+        encrypt(&new, has_files);
+        let Pruned { deleted, spared, unknown } = prune(dir, "west-", &new, 2).unwrap();
+        let time = |file: PathBuf| (0..second).find(|at| encrypted_at(dir, *at) == file).unwrap();
+        [deleted, Vec::from_iter(spared), unknown]
+            .map(|files| files.into_iter().map(time).collect())
     }
 
     #[test]
-    fn the_largest_encrypted_backup_of_an_earlier_version_stays_until_one_has_files() {
+    fn the_last_encrypted_backup_with_files_outlasts_those_without() {
         let dir = tempfile::tempdir().unwrap();
-        let at = |second| encrypted_at(dir.path(), second);
-        for (second, bytes) in (0..).zip([10, 500, 20, 30]) {
-            fs::write(at(second), vec![b'x'; bytes]).unwrap();
+        rotate(dir.path(), 0, true);
+        rotate(dir.path(), 1, false);
+        assert_eq!(rotate(dir.path(), 2, false), [vec![], vec![0], vec![]]);
+        assert_eq!(rotate(dir.path(), 3, false), [vec![1], vec![0], vec![]]);
+        assert_eq!(rotate(dir.path(), 4, true), [vec![0, 2], vec![], vec![]]);
+    }
+
+    #[test]
+    fn encrypted_backups_of_earlier_versions_stay_until_a_later_one_has_files() {
+        let dir = tempfile::tempdir().unwrap();
+        for second in 0..5 {
+            fs::write(encrypted_at(dir.path(), second), "age-encryption.org/v1\n").unwrap();
         }
-        let add = |second, has_files| {
-            encrypt(&at(second), has_files);
-            let Pruned { deleted, spared } = prune(dir.path(), "west-", &at(second), 2).unwrap();
-            (deleted, spared)
-        };
-        assert_eq!(add(4, false), (vec![at(0), at(2)], Some(Spared::LargestUnknown(at(1)))));
-        assert_eq!(add(5, true), (vec![at(1), at(3)], None));
+        encrypt(&encrypted_at(dir.path(), 1), true);
+        assert_eq!(rotate(dir.path(), 5, false), [vec![0], vec![1], vec![2, 3]]);
+        assert_eq!(rotate(dir.path(), 6, true), [vec![1, 2, 3, 4], vec![], vec![]]);
     }
 }

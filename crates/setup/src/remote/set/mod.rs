@@ -23,7 +23,7 @@ use choices::WebChanges;
 use edit::{Edit, Wish};
 use rollout::Rollout;
 use rustchat_chat::ids::NodeId;
-use rustchat_cli_core::backup_file::Encrypter;
+use rustchat_cli_core::backup_file::check_recipients;
 use rustchat_cli_core::console::output::{print_lines, print_text};
 use rustchat_cli_core::machine::installed::CONFIG_DIR;
 use rustchat_cli_core::machine::web_certificate;
@@ -141,7 +141,7 @@ fn wish(args: &SetArgs, new_key: Option<&NewKey>) -> Result<Wish, Failure> {
     let recipients: Vec<_> = recipients.collect();
     if !recipients.is_empty() {
         // Rejects keys that the nightly job would reject.
-        Encrypter::new(&recipients, true, tempfile::tempfile()?)?;
+        check_recipients(&recipients)?;
     }
     let certificate = read_certificate(args.tls_cert.as_deref().zip(args.tls_key.as_deref()))?;
     Ok(Wish {
