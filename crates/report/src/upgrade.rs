@@ -36,7 +36,7 @@ pub(super) fn fewer_copies(rows: &[NodeReport]) -> Option<FewerCopies> {
 pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
     let mut lines = Vec::new();
     if is_held_back(rows) {
-        let text = "upgrade: new features such as rooms begin once all servers are up and have the \
+        let text = "upgrade: new features begin once all servers are up and have the \
                     newest version";
         lines.push(text.to_owned());
     }
