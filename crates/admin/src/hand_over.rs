@@ -161,9 +161,20 @@ async fn lease(server: &ServerHandle, raft_id: RaftId, until_ms: u64) -> Result<
     commit(server, &[Command::Shards(ShardCommand::Leave { raft_id, until_ms })], is_leaving).await
 }
 
-/// The server's slots of which no running server has a copy.
+/// The server's slots of which no running server has a copy. They include unmerged slots, unless the
+/// server runs and can hand its parts over.
 fn endangered(placement: &ShardStatus, node_id: NodeId) -> Slots {
-    held_by(placement, node_id) - held_slots(placement.up())
+    let down = placement.servers.iter().filter(|server| server.node_id == node_id && !server.is_up);
+    let wanted = down.fold(Slots::NONE, |slots, server| slots | server.wanted);
+    (held_by(placement, node_id) - held_slots(placement.up())) | (wanted & placement.unmerged())
+}
+
+/// The slots whose holders are all down, and whose new messages only this server stores.
+fn only_stand_in_for(placement: &ShardStatus, node_id: NodeId) -> Slots {
+    let Some(own) = placement.server(node_id).filter(|own| own.is_up) else { return Slots::NONE };
+    let others = placement.up().filter(|server| server.node_id != node_id && !server.is_leaving);
+    let slots = own.wanted - held_slots(placement.up()) - placement.unmerged();
+    others.fold(slots, |rest, server| rest - server.wanted)
 }
 
 /// The slots that a server holds under any of its Raft IDs.
@@ -238,6 +249,14 @@ fn pending_slots(
             "server {node_id} is down or cut off, and holds {count} of {SLOTS} slots of the history \
              of which no reachable server has a copy: start it, or another server that holds them; \
              to lose these messages permanently, add --accept-loss"
+        )));
+    }
+    let count = only_stand_in_for(placement, node_id).len();
+    if count > 0 && !accept_loss {
+        return Err(AdminError::refused(format!(
+            "server {node_id} stores the new messages of {count} of {SLOTS} slots whose holders are \
+             all down: start or remove those servers first; to risk losing these messages \
+             permanently, add --accept-loss"
         )));
     }
     let Some(own) = placement.server(node_id).filter(|own| own.is_up) else {
@@ -325,6 +344,23 @@ mod tests {
         assert_eq!(pending(&placement), Ok(0), "it leaves as many live copies as it found");
         placement.servers[2].is_up = false;
         assert_eq!(pending(&placement), Ok(128), "it has the last live copy");
+    }
+
+    #[test]
+    fn a_server_that_may_have_the_only_copy_of_new_messages_stays() {
+        let mut placement = ShardStatus::example(1, &["0", "12", "3"]);
+        placement.servers[2].is_up = false;
+        let lost = placement.servers[2].held;
+        placement.servers[0].wanted |= lost;
+        assert!(pending(&placement).unwrap_err().contains("stores the new messages of 64"));
+
+        placement.servers[1].wanted |= lost;
+        placement.servers.pop();
+        placement.incomplete = lost;
+        assert_eq!(pending(&placement), Ok(128), "it hands its parts over");
+        assert_eq!(placement.last_copies(NodeId(1)).len(), 128);
+        placement.servers[0].is_up = false;
+        assert_eq!(endangered(&placement, NodeId(1)).len(), 128);
     }
 
     #[test]

@@ -103,8 +103,8 @@ pub enum Feature {
     LinkRekeying,
     /// A sender learns that their recipient in another cluster is disabled.
     DisabledRecipients,
-    /// No server drops its part of a lost shard before other servers have copied that part.
-    KeptRemains,
+    /// A lost shard gets a new replica only after the parts that survive on different servers are merged.
+    MergedRemains,
 }
 
 impl Feature {
@@ -124,7 +124,7 @@ impl Feature {
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
             | Groups | SearchIndex | BackupJob | Identities | RepeatedInvitations
             | SecondFactor | PushKeyRotation | EndedCopies | UnstoredTopics | RestoredMembers
-            | RemoteFormerNames | LinkRekeying | DisabledRecipients | KeptRemains => 8,
+            | RemoteFormerNames | LinkRekeying | DisabledRecipients | MergedRemains => 8,
         })
     }
 }

@@ -64,8 +64,20 @@ fn names<'a>(servers: impl Iterator<Item = &'a HolderView>) -> String {
 fn unreadable(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
     let holders = |slots: Slots| by_node_id(shards).filter(move |s| !(s.held & slots).is_empty());
     let behind = only_behind(shards);
-    let unreachable = shards.unreachable() - behind;
+    let unmerged = shards.unmerged();
+    let unreachable = shards.unreachable() - behind - unmerged;
     let mut notes = Vec::new();
+    if let count @ 1.. = unmerged.len() {
+        let down = by_node_id(shards).filter(|s| !s.is_up && !(s.wanted & unmerged).is_empty());
+        let advice = match names(down) {
+            down if down.is_empty() => down,
+            down => format!("; some may be only on {down}: start, remove or rejoin them"),
+        };
+        notes.push(format!(
+            "unreachable: {count} of {SLOTS} slots have lost all copies, and cannot be read in full \
+             until their surviving messages are merged{advice}"
+        ));
+    }
     if let count @ 1.. = unreachable.len() {
         let state = match holders(unreachable).any(|server| is_cut_off(rows, server)) {
             true => "down or cut off from the leader",

@@ -4,7 +4,7 @@
 use super::cluster::Settings;
 use super::disks::{assert_as_planned, dropped};
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, texts, wait_until};
+use crate::harness::{Cluster, ends, texts, wait_until};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{Slots, slot_of};
 
@@ -143,32 +143,47 @@ fn without_a_majority_a_search_has_the_part_of_the_last_server_and_says_so() {
 #[test]
 #[ignore = "slow: tests/all"]
 fn messages_that_survive_a_loss_on_one_server_reach_all_replicas() {
-    let mut cluster = Sharded::start(&[1, 0, 0], 1);
+    let mut cluster = Sharded::start(&[1, 0, 0, 0, 0], 1);
     let mut history = History::fill(&cluster, 4, 1);
     dropped(&cluster);
     cluster.lose_disk(1);
     history.messages.clear();
-    // Server 3 begins to stand in later than server 2, so it lacks the first new messages.
-    for (node_id, copies) in [(2, "1"), (3, "2")] {
-        cluster.set(node_id, &[("capacity", "1"), ("copies", copies)]);
-        cluster.set_all(&[("repair_after", "1s")]);
+    cluster.set_all(&[("repair_after", "1s")]);
+    // Server 3 takes over from server 2, and so lacks the first new messages.
+    for node_id in [2, 3] {
+        cluster.set(node_id, &[("capacity", "1")]);
+        cluster.set(5 - node_id, &[("capacity", "0")]);
         wait_until(SOON, "the server stands in", || {
             (cluster.part(node_id).wanted == Slots::ALL).then_some(())
         });
         history.write(&cluster, node_id, 3);
     }
     history.delete_oldest(&cluster, 3);
+    cluster.same_state();
+
+    cluster.stop_and_dump(2);
     cluster.eventually(&["member", "remove", "1", "--yes", "--accept-loss"]);
-    let check = |cluster: &Sharded, node_id| {
-        let served = history.read(cluster, node_id);
+    wait_until(SOON, "status names the server that is needed", || {
+        let status = cluster.rustchat(&["status"]).stdout;
+        String::from_utf8_lossy(&status).contains("some may be only on n2").then_some(())
+    });
+    let refused = cluster.rustchat(&["member", "remove", "2", "--yes"]);
+    assert!(ends(&refused, 5).contains("--accept-loss"));
+    let backup = cluster.home().join("incomplete.backup");
+    assert!(
+        !cluster
+            .rustchat(&["backup", "create", "--out", backup.to_str().unwrap()])
+            .status
+            .success()
+    );
+
+    cluster.node(2).start(&[]);
+    assert_eq!(cluster.settled().server(NodeId(3)).unwrap().held, Slots::ALL);
+    for node_id in cluster.running() {
+        let served = history.read(&cluster, node_id);
         for (key, message) in &history.messages {
             assert_eq!(served.get(key), Some(message), "{key:?} at server {node_id}");
         }
-    };
-    check(&cluster, 3);
-    check(&cluster, 2);
-    wait_until(SOON, "server 3 has filled its gaps", || {
-        cluster.log(3).contains("shards.merged").then_some(())
-    });
+    }
     assert_as_planned(&mut cluster, &history);
 }

@@ -181,16 +181,13 @@ impl ShardMap {
                 server.leaving_until_ms = before.leaving_until_ms;
             }
         }
-        let unheld = |all: &[Holder]| all.iter().fold(Slots::ALL, |rest, one| rest - one.held);
-        let lost = unheld(&servers);
-        if format.supports(Feature::KeptRemains) {
-            // Servers that were copying a slot have different parts of it. As surplus copies, the
-            // parts stay until the planned servers have them.
-            for server in servers.iter_mut().filter(|server| !server.is_away) {
-                server.held |= (self.stored_by(server.raft_id) & lost) - server.planned;
+        let lost = servers.iter().fold(Slots::ALL, |lost, server| lost - server.held);
+        for slot in lost.iter() {
+            // Each of these has a different part. They report with `Hold` once they have all parts.
+            let copying = servers.iter().filter(|one| self.stored_by(one.raft_id).contains(slot));
+            if copying.count() > 1 && format.supports(Feature::MergedRemains) {
+                continue;
             }
-        }
-        for slot in unheld(&servers).iter() {
             // A server that was copying the slot has its newest messages.
             let new_holder = servers.iter_mut().max_by_key(|server| {
                 (self.stored_by(server.raft_id).contains(slot), server.planned.contains(slot))

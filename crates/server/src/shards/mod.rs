@@ -38,7 +38,7 @@ use rustchat_chat::shards::{SLOTS, ShardCommand, ShardMap, Slots, ranges, slot_o
 use rustchat_chat::state::State;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use survey::{Member, Survey};
+use survey::Survey;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -108,11 +108,6 @@ impl Shards {
     /// Whether a member lacks so much of the log that its history cannot be read.
     fn is_behind(&self, raft_id: RaftId) -> bool {
         self.survey.lock().members.get(&raft_id).is_some_and(|member| member.is_behind)
-    }
-
-    /// Whether a member answers, and has the newest messages of its slots.
-    fn serves(&self, raft_id: RaftId) -> bool {
-        self.survey.lock().members.get(&raft_id).is_some_and(Member::serves)
     }
 
     /// Node ID of another server that this member answers.

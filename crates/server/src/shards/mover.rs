@@ -2,14 +2,14 @@
 //! both in turn, so a slot that is planned again while it is dropped is copied afterwards. Only the
 //! map records progress: both steps can be repeated.
 //!
-//! The servers that store an incomplete slot may have different parts of it, so each also fills its
-//! gaps from all the others.
+//! If a slot has no holder left, each server that stores it may have a different part. Copying then
+//! means filling the gaps from all these servers.
 
 use super::{POLL_INTERVAL, Shards};
 use crate::history::History;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, NodeId, RaftId, SeqRange};
-use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
+use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_os::background;
 use rustchat_store::shards::{Shed, shed};
@@ -29,7 +29,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 const REPORT_TIME: Duration = Duration::from_secs(3);
 /// When to try again if the disk was too full or too slow to free the space of dropped messages.
 const RECLAIM_RETRY: Duration = Duration::from_secs(60);
-/// When to try again after a temporary failure of the store or of another server.
+/// When to try again after a temporary failure of the store.
 const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 
 /// Messages of a conversation in one slot.
@@ -45,8 +45,6 @@ pub(super) async fn run(shards: &Shards, history: &History) -> StoreError {
         history,
         map: ShardMap::default(),
         dropped: Slots::NONE,
-        merged: BTreeMap::new(),
-        merge_at: Instant::now(),
         repaired_damage: 0,
         recheck: Recheck::default(),
         reclaim_at: None,
@@ -74,10 +72,6 @@ struct Mover<'a> {
     map: ShardMap,
     /// Slots of which the store has nothing to drop under the current plan.
     dropped: Slots,
-    /// For each other server, the incomplete slots whose part was copied under the current plan.
-    merged: BTreeMap<RaftId, Slots>,
-    /// When to try again after another server has failed to provide its part.
-    merge_at: Instant,
     /// How often the store had met damage by the end of its last repair.
     repaired_damage: u64,
     recheck: Recheck,
@@ -91,7 +85,6 @@ impl Mover<'_> {
         let map = self.shards.map();
         if map.version != self.map.version {
             self.dropped = Slots::NONE;
-            self.merged.clear();
         }
         self.map = map;
         // A repair copies whole pages, also outside the stored slots.
@@ -113,9 +106,6 @@ impl Mover<'_> {
             self.recheck.done(began);
         } else {
             self.drop_others(stored).await?;
-        }
-        if self.merge_at <= Instant::now() {
-            self.merge_held(own.held).await?;
         }
         // Freeing space rewrites the whole history, so it waits for the last surplus copy.
         let is_last = (own.held - own.planned).is_empty() || !self.has_disk_space();
@@ -152,10 +142,11 @@ impl Mover<'_> {
         let mut copied = Slots::NONE;
         let mut reported_at = Instant::now();
         for (slot, ranges) in all {
-            copied.set(
-                slot,
-                self.copy_slot(&ranges, None).await? && self.merge(slot, &ranges).await?,
-            );
+            let is_copied = match self.map.holders(slot).count() {
+                0 => self.merge_slot(raft_id, slot, &ranges).await?,
+                _ => self.copy_slot(&ranges, None).await?,
+            };
+            copied.set(slot, is_copied);
             if reported_at.elapsed() >= REPORT_INTERVAL {
                 self.report(raft_id, std::mem::take(&mut copied)).await?;
                 reported_at = Instant::now();
@@ -192,50 +183,25 @@ impl Mover<'_> {
         Ok(true)
     }
 
-    /// The other servers, each with the incomplete slots in which it may have messages that this
-    /// server lacks. A server that is down counts only for its surplus copies, which a `Hold` would
-    /// release.
-    fn unmerged(&self) -> Vec<(RaftId, Slots)> {
-        let own = self.shards.server.store.identity().raft_id;
-        let unmerged = |&Holder { raft_id, held, planned, is_away, .. }: &Holder| {
-            let slots = match (self.shards.serves(raft_id), is_away) {
-                (true, _) => held | planned,
-                (false, false) => held - planned,
-                (false, true) => Slots::NONE,
-            };
-            let merged = self.merged.get(&raft_id).copied().unwrap_or_default();
-            (raft_id, (slots & self.map.incomplete) - merged)
-        };
-        self.map.servers.iter().filter(|server| server.raft_id != own).map(unmerged).collect()
-    }
-
-    /// Fills the gaps of a slot from the other servers. Returns whether that is done.
-    async fn merge(&mut self, slot: Slot, ranges: &[Range]) -> Result<bool, StoreError> {
-        let mut is_done = true;
-        for (source, _) in self.unmerged().into_iter().filter(|(_, slots)| slots.contains(slot)) {
-            let is_merged = self.copy_slot(ranges, Some(source.node_id())).await?;
-            self.merged.entry(source).or_default().set(slot, is_merged);
-            is_done &= is_merged;
+    /// Collects the parts of a slot without a holder. Returns whether this server has all of them,
+    /// so it waits for a server that is down, until that is back or removed.
+    async fn merge_slot(
+        &mut self,
+        own: RaftId,
+        slot: Slot,
+        ranges: &[Range],
+    ) -> Result<bool, StoreError> {
+        let others = self.map.servers.iter().map(|server| server.raft_id).filter(|id| *id != own);
+        let sources: Vec<_> = others.filter(|id| self.map.stored_by(*id).contains(slot)).collect();
+        if !ranges.is_empty() && !sources.iter().all(|id| self.shards.survey.lock().serves(*id)) {
+            return Ok(false);
         }
-        Ok(is_done)
-    }
-
-    /// Does the same for slots that this server already holds.
-    async fn merge_held(&mut self, held: Slots) -> Result<(), StoreError> {
-        let slots = self.unmerged().into_iter().fold(Slots::NONE, |all, (_, slots)| all | slots);
-        let Some(all) = self.ranges_in(slots & held).await else { return Ok(()) };
-        let mut is_done = true;
-        for (slot, ranges) in all {
-            is_done &= self.merge(slot, &ranges).await?;
+        for source in sources {
+            if !self.copy_slot(ranges, Some(source.node_id())).await? {
+                return Ok(false);
+            }
         }
-        self.shards.server.store.persist().await?;
-        if is_done {
-            let plan = self.map.version;
-            tracing::debug!(event = "shards.merged", plan, "the parts of lost slots are merged");
-        } else {
-            self.merge_at = Instant::now() + FAILURE_PAUSE;
-        }
-        Ok(())
+        Ok(true)
     }
 
     /// Makes copies durable, and waits until the map has them or there is a new plan.

@@ -33,16 +33,33 @@ pub(super) fn next(
     let version = map.version;
     let is_same = servers == map.servers && copies == map.copies;
     let are_others_idle = servers.iter().all(|one| one.planned.is_empty() || chosen.contains(one));
-    if is_same && are_others_idle && rendezvous::fits(&chosen, copies as usize) {
+    if !(is_same && are_others_idle && rendezvous::fits(&chosen, copies as usize)) {
+        assign(&mut servers, &chosen, copies, survey);
+    }
+    if servers == map.servers && copies == map.copies {
         let slots = map.releasable(|raft_id| survey.is_current(raft_id));
         return (!slots.is_empty()).then_some(ShardCommand::Release { version, slots });
     }
-    let assigned = rendezvous::assign(&chosen, copies as usize);
-    for server in &mut servers {
-        let own = chosen.iter().zip(&assigned).find(|(one, _)| one.raft_id == server.raft_id);
-        server.planned = own.map_or(Slots::NONE, |(_, slots)| *slots);
-    }
     (!chosen.is_empty()).then_some(ShardCommand::Plan { version, copies, servers })
+}
+
+/// Plans the slots for the `chosen` servers. In addition, a server keeps a slot that it is copying
+/// while no holder can be read, because it may have the only copy of some messages.
+fn assign(servers: &mut [Holder], chosen: &[Holder], copies: u32, survey: &Survey) {
+    let assigned = rendezvous::assign(chosen, copies as usize);
+    let without_holder = |counts: &dyn Fn(RaftId) -> bool| {
+        let holders = servers.iter().filter(|server| counts(server.raft_id));
+        holders.fold(Slots::ALL, |rest, server| rest - server.held)
+    };
+    let unreadable = without_holder(&|raft_id| survey.serves(raft_id));
+    let lost = without_holder(&|_| true);
+    for server in servers {
+        // Only the parts of a lost slot can be handed over: no copy of the others can be completed.
+        let kept = if server.leaving_until_ms == 0 { unreadable } else { lost };
+        let own = chosen.iter().zip(&assigned).find(|(one, _)| one.raft_id == server.raft_id);
+        server.planned =
+            own.map_or(Slots::NONE, |(_, slots)| *slots) | ((server.planned - server.held) & kept);
+    }
 }
 
 /// The members that belong in the map, with their current capacity and availability.

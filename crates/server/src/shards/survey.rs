@@ -131,6 +131,10 @@ impl Survey {
         self.members.get(&raft_id).is_some_and(|member| member.answer.is_some())
     }
 
+    pub(super) fn serves(&self, raft_id: RaftId) -> bool {
+        self.members.get(&raft_id).is_some_and(Member::serves)
+    }
+
     pub(super) fn is_current(&self, raft_id: RaftId) -> bool {
         self.members.get(&raft_id).is_some_and(|member| member.is_current)
     }

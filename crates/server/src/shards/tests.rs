@@ -68,7 +68,12 @@ impl World {
     fn copy(&mut self, raft_id: RaftId, part: Slots) -> u32 {
         let missing = (self.map.stored_by(raft_id) - self.map.held_by(raft_id)) & part;
         let is_up = !self.down.contains(&raft_id);
-        let slots = missing.iter().filter(|slot| is_up && self.live_copies(*slot) > 0).collect();
+        let can_merge = |slot| {
+            self.map.holders(slot).count() == 0
+                && !self.down.iter().any(|id| self.map.stored_by(*id).contains(slot))
+        };
+        let has_source = |slot: &u8| self.live_copies(*slot) > 0 || can_merge(*slot);
+        let slots = missing.iter().filter(|slot| is_up && has_source(slot)).collect();
         self.apply(&ShardCommand::Hold { version: self.map.version, raft_id, slots });
         slots.len()
     }
@@ -214,31 +219,48 @@ fn no_copy_is_given_up_before_enough_others_exist() {
 }
 
 #[test]
-fn the_part_of_a_lost_slot_stays_until_the_planned_server_has_copied_it() {
-    let server = |raft_id, planned, held| Holder {
-        raft_id: RaftId(raft_id),
-        capacity: 1,
-        planned,
-        held,
-        ..Holder::default()
-    };
-    let (all, none) = (Slots::ALL, Slots::NONE);
-    // Servers 2 and 3 were copying from server 1, which is removed. Only server 3 is still planned.
-    let after_loss = |format| {
-        let servers = vec![server(1, none, all), server(2, all, none), server(3, all, none)];
-        let mut map = ShardMap { version: 1, copies: 2, servers, incomplete: none };
-        let servers = vec![server(2, none, none), server(3, all, none)];
-        map.apply(&ShardCommand::Plan { version: 1, copies: 1, servers }, format);
-        assert_eq!(map.incomplete, all);
-        map
-    };
-    assert_eq!(after_loss(Format(7)).servers, [server(2, none, none), server(3, all, all)]);
+fn a_server_that_stands_in_keeps_its_slots_until_they_have_a_holder() {
+    for is_removed in [false, true] {
+        let mut world = World::new(&[1; 4], 1);
+        let orphaned = world.map.held_by(RaftId(4));
+        let parts = |world: &World| [1, 2, 3].map(|id| world.map.stored_by(RaftId(id)) & orphaned);
+        world.down.insert(RaftId(4));
+        world.settle();
+        world.now += 2 * REPAIR_AFTER;
+        world.settle();
+        let before = parts(&world);
+        assert_eq!(before.iter().map(|slots| slots.len()).sum::<u32>(), 64);
 
-    let mut map = after_loss(Format::CURRENT);
-    let release = ShardCommand::Release { version: 2, slots: all };
-    map.apply(&release, Format::CURRENT);
-    assert_eq!(map.servers, [server(2, none, all), server(3, all, none)]);
-    map.apply(&ShardCommand::Hold { version: 2, raft_id: RaftId(3), slots: all }, Format::CURRENT);
-    map.apply(&release, Format::CURRENT);
-    assert_eq!(map.servers, [server(2, none, none), server(3, all, all)]);
+        world.capacities.extend([(RaftId(1), 0), (RaftId(5), 9)]);
+        world.settle();
+        assert!(before.iter().zip(parts(&world)).all(|(old, new)| (*old - new).is_empty()));
+
+        world.down.clear();
+        if is_removed {
+            world.capacities.remove(&RaftId(4));
+        }
+        world.settle();
+        assert_eq!(world.map.stored_by(RaftId(1)), Slots::NONE);
+        assert_eq!(world.held().iter().sum::<u32>(), 256);
+    }
+}
+
+#[test]
+fn a_lost_slot_with_several_parts_has_no_holder_until_they_are_merged() {
+    let (all, none) = (Slots::ALL, Slots::NONE);
+    // Server 1 is removed while the others copy from it.
+    let held_after_loss = |copying: &[u64], format| {
+        let server =
+            |id, planned, held| Holder { raft_id: RaftId(id), planned, held, ..Holder::default() };
+        let mut servers = vec![server(1, none, all)];
+        servers.extend(copying.iter().map(|id| server(*id, all, none)));
+        let mut map = ShardMap { version: 1, copies: 2, servers, incomplete: none };
+        let servers = vec![server(2, all, none), server(3, all, none)];
+        map.apply(&ShardCommand::Plan { version: 1, copies: 2, servers }, format);
+        assert_eq!(map.incomplete, all);
+        [2, 3].map(|id| map.held_by(RaftId(id)))
+    };
+    assert_eq!(held_after_loss(&[2, 3], Format::CURRENT), [none, none]);
+    assert_eq!(held_after_loss(&[2], Format::CURRENT), [all, none]);
+    assert_eq!(held_after_loss(&[2, 3], Format(7)), [none, all]);
 }

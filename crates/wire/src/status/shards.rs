@@ -94,14 +94,22 @@ impl ShardStatus {
         self.live_copies().filter(|(_, live)| *live == 0).map(|(slot, _)| slot).collect()
     }
 
-    /// Slots that become unreachable if this server stops.
+    /// Slots that have lost all holders, and whose surviving parts are not merged yet. Each server that
+    /// wants such a slot may have the only copy of some messages.
+    pub fn unmerged(&self) -> Slots {
+        let slots = if self.is_sharded() { self.incomplete } else { Slots::NONE };
+        self.servers.iter().fold(slots, |rest, server| rest - server.held)
+    }
+
+    /// Slots that become or stay unreachable if this server stops.
     pub fn last_copies(&self, node_id: NodeId) -> Slots {
         let mut own = Slots::NONE;
         let mut others = Slots::NONE;
         for server in self.live() {
             *if server.node_id == node_id { &mut own } else { &mut others } |= server.held;
         }
-        own - others
+        let running = self.server(node_id).filter(|server| server.is_up);
+        (own - others) | running.map_or(Slots::NONE, |server| server.wanted & self.unmerged())
     }
 
     pub fn is_moving(&self) -> bool {
