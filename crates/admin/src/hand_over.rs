@@ -161,8 +161,8 @@ async fn lease(server: &ServerHandle, raft_id: RaftId, until_ms: u64) -> Result<
     commit(server, &[Command::Shards(ShardCommand::Leave { raft_id, until_ms })], is_leaving).await
 }
 
-/// The server's slots of which no running server has a copy. They include unmerged slots, unless the
-/// server runs and can hand its parts over.
+/// The server's slots of which no running server has a copy. They include unmerged slots, unless
+/// the server runs and can hand its parts over.
 fn endangered(placement: &ShardStatus, node_id: NodeId) -> Slots {
     let down = placement.servers.iter().filter(|server| server.node_id == node_id && !server.is_up);
     let wanted = down.fold(Slots::NONE, |slots, server| slots | server.wanted);

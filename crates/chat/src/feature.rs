@@ -103,7 +103,7 @@ pub enum Feature {
     LinkRekeying,
     /// A sender learns that their recipient in another cluster is disabled.
     DisabledRecipients,
-    /// A lost shard gets a new replica only after the parts that survive on different servers are merged.
+    /// A lost slot gets a new holder only after its parts on different servers are merged.
     MergedRemains,
 }
 

@@ -131,12 +131,12 @@ impl Encrypter {
     }
 }
 
-/// Fails unless a backup can be encrypted to these keys. No keys mean no encryption.
+/// Fails unless a backup can be encrypted to these public keys.
 pub fn check_recipients(recipients: &[String]) -> Result<(), Failure> {
     encryptor(recipients, true).map(drop)
 }
 
-/// Returns [`Encrypter::own`] too.
+/// Also returns the key of a further recipient, which exists only in this process.
 fn encryptor(recipients: &[String], has_files: bool) -> Result<(Encryptor, Key), Failure> {
     let mut all = recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
     // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.

@@ -50,8 +50,8 @@ impl History {
         Ok(first.filter(|answer| first_seq(&answer.values) < first_seq(known)))
     }
 
-    /// Skips the first of these messages if this server has them, and otherwise copies what `source`
-    /// has of them. Returns the same as [`History::copy_page`].
+    /// Skips the first of these messages if this server has them, and otherwise copies what
+    /// `source` has of them. Returns the same as [`History::copy_page`].
     pub(crate) async fn fill_gap(
         &self,
         id: ConversationId,

@@ -3,7 +3,7 @@
 //! ```text
 //! rounds: asks the members → survey → how much of the log is kept
 //!                                   → on the leader: planner, rendezvous → Plan, Release
-//! mover:  copies planned slots → Hold; drops released ones; merges the parts of lost ones
+//! mover:  copies planned slots → Hold; merges lost ones → Hold; drops released ones
 //! survey → backlog:  whether a server may stop, leave, or lose its log
 //!        → catch_up: whether a member gets a snapshot, and what is lost then
 //! ```

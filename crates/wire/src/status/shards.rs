@@ -94,8 +94,8 @@ impl ShardStatus {
         self.live_copies().filter(|(_, live)| *live == 0).map(|(slot, _)| slot).collect()
     }
 
-    /// Slots that have lost all holders, and whose surviving parts are not merged yet. Each server that
-    /// wants such a slot may have the only copy of some messages.
+    /// Slots that have lost all holders, and whose surviving parts are not merged yet. Each server
+    /// that wants such a slot may have the only copy of some messages.
     pub fn unmerged(&self) -> Slots {
         let slots = if self.is_sharded() { self.incomplete } else { Slots::NONE };
         self.servers.iter().fold(slots, |rest, server| rest - server.held)
