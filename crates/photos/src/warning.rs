@@ -8,14 +8,14 @@ use std::io::Read;
 pub const SNIFFED_BYTES: usize = 1024;
 
 /// Archives, videos, which may have a GPS track, and photos whose metadata stays.
-const ENDINGS: [&str; 22] = [
+const ENDINGS: [&str; 28] = [
     ".zip", ".7z", ".rar", ".tar", ".tgz", ".tar.gz", ".tar.bz2", ".tar.xz", ".tar.zst", ".mp4",
     ".m4v", ".mov", ".3gp", ".mkv", ".webm", ".avi", ".mts", ".m2ts", ".wmv", ".mpg", ".flv",
-    ".jxl",
+    ".ogv", ".mxf", ".jxl", ".jpg.gz", ".jpeg.gz", ".png.gz", ".heic.gz",
 ];
 
 /// The offset and the signature of the same types. Compressed data may be an archive.
-const SIGNATURES: [(usize, &[u8]); 15] = [
+const SIGNATURES: [(usize, &[u8]); 18] = [
     (0, b"PK\x03\x04"),
     (0, b"7z\xbc\xaf\x27\x1c"),
     (0, b"Rar!\x1a\x07"),
@@ -29,8 +29,21 @@ const SIGNATURES: [(usize, &[u8]); 15] = [
     (0, b"\x30\x26\xb2\x75"),
     (0, b"\0\0\x01\xba"),
     (0, b"FLV\x01"),
+    (0, b"OggS\0"),
+    (0, b"\x06\x0e\x2b\x34"),
+    (0, b"!<arch>\n"),
     (0, b"\0\0\0\x0cJXL "),
     (4, b"ftypqt  "),
+];
+
+/// Photos, whose location is not removed if they are compressed.
+const PHOTOS: [(usize, &[u8]); 6] = [
+    (0, b"\xff\xd8\xff"),
+    (0, b"\x89PNG"),
+    (0, b"II*\0"),
+    (0, b"MM\0*"),
+    (8, b"WEBPVP8"),
+    (4, b"ftyp"),
 ];
 
 /// The starts of the brands of MP4 videos. Photos such as HEIC have the same container.
@@ -44,12 +57,17 @@ pub fn location_warning(name: &str, beginning: &[u8]) -> Option<String> {
     drop(GzDecoder::new(beginning).take(SNIFFED_BYTES as u64).read_to_end(&mut unpacked));
     let may_keep = ENDINGS.iter().any(|ending| lowercase.ends_with(ending))
         || is_archive_or_video(beginning)
-        || is_archive_or_video(&unpacked);
+        || is_archive_or_video(&unpacked)
+        || PHOTOS.iter().any(|(at, signature)| has_at(&unpacked, *at, signature));
     may_keep.then(|| format!("GPS data may remain in {name}: delete the message if that matters"))
 }
 
+fn has_at(bytes: &[u8], at: usize, part: &[u8]) -> bool {
+    bytes.get(at..).is_some_and(|rest| rest.starts_with(part))
+}
+
 fn is_archive_or_video(bytes: &[u8]) -> bool {
-    let has = |at: usize, part: &[u8]| bytes.get(at..).is_some_and(|rest| rest.starts_with(part));
+    let has = |at: usize, part: &[u8]| has_at(bytes, at, part);
     // Each packet of an MPEG transport stream starts with this byte.
     let has_packets = |first: usize, size: usize| (0..5).all(|n| has(first + n * size, b"\x47"));
     SIGNATURES.iter().any(|(at, signature)| has(*at, signature))
@@ -77,7 +95,7 @@ mod tests {
         let log = b"G".repeat(9000);
         let warned =
             [b"\x1a\x45\xdf\xa3\x01", &b"\0\0\0\x20ftypisom"[..], &stream, &tar, &gzip(&tar)];
-        for content in warned {
+        for content in warned.into_iter().chain([&gzip(b"\xff\xd8\xff\xe1")[..]]) {
             assert!(location_warning("stdin", content).is_some(), "{content:?}");
         }
         for content in [b"", &b"\0\0\0\x18ftypheic"[..], b"\xff\xd8\xff\xe1", &log, &gzip(&log)] {

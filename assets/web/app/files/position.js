@@ -47,7 +47,7 @@ const BLOCKS = 256;
 
 /** As in crates/photos/src/warning.rs. */
 const KEEPING_NAME =
-  /\.(zip|7z|rar|tgz|tar(\.(gz|bz2|xz|zst))?|mp[4g]|m4v|mov|3gp|mkv|webm|avi|m2?ts|wmv|flv|jxl)$/i;
+  /\.(zip|7z|rar|tgz|tar(\.(gz|bz2|xz|zst))?|mp[4g]|m4v|mov|3gp|mkv|webm|avi|m2?ts|wmv|flv|ogv|mxf|jxl|(jpe?g|png|heic)\.gz)$/i;
 
 /** Whether GPS locations may remain in a file of this name. @param {string} name */
 export const mayKeepLocation = (name) => KEEPING_NAME.test(name);
