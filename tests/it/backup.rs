@@ -181,7 +181,7 @@ fn rotation_keeps_the_last_backup_with_files() {
     let full = files().remove(0);
     let printed = [(); 3].map(|()| create(&["--without-files"]));
     assert!(full.exists() && files().len() == 3, "{:?}", files());
-    assert!(printed[2].contains("no later backup is known to have all files"), "{printed:?}");
+    assert!(printed[2].contains("no later backup has all its files"), "{printed:?}");
     create(&[]);
     assert!(!full.exists() && files().len() == 2, "{:?}", files());
 }

@@ -2,7 +2,7 @@
 
 #![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
 
-use super::label::Labelled;
+use super::label::{Labelled, Omissions};
 use crate::outcome::{Failure, Kind};
 use age::stream::StreamWriter;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
@@ -115,8 +115,8 @@ pub struct Encrypter {
 }
 
 impl Encrypter {
-    pub fn new(recipients: &[String], has_files: bool, file: File) -> Result<Self, Failure> {
-        let (encryptor, own) = encryptor(recipients, has_files)?;
+    pub fn new(recipients: &[String], omissions: Omissions, file: File) -> Result<Self, Failure> {
+        let (encryptor, own) = encryptor(recipients, omissions)?;
         Ok(Self { writer: encryptor.wrap_output(file)?, own })
     }
 
@@ -133,11 +133,11 @@ impl Encrypter {
 
 /// Fails unless a backup can be encrypted to these public keys.
 pub fn check_recipients(recipients: &[String]) -> Result<(), Failure> {
-    encryptor(recipients, true).map(drop)
+    encryptor(recipients, Omissions::default()).map(drop)
 }
 
 /// Also returns the key of a further recipient, which exists only in this process.
-fn encryptor(recipients: &[String], has_files: bool) -> Result<(Encryptor, Key), Failure> {
+fn encryptor(recipients: &[String], omissions: Omissions) -> Result<(Encryptor, Key), Failure> {
     let mut all = recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
     // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
     let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
@@ -148,7 +148,7 @@ fn encryptor(recipients: &[String], has_files: bool) -> Result<(Encryptor, Key),
         let own = x25519::Identity::generate();
         (Box::new(own.to_public()), Key::from(own))
     };
-    all.push(Box::new(Labelled { recipient, has_files }));
+    all.push(Box::new(Labelled { recipient, omissions }));
     let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));
     Ok((encryptor.map_err(|why| Failure::usage(format!("--recipient: {why}")))?, own))
 }

@@ -6,7 +6,7 @@ mod label;
 
 pub use compression::Compressor;
 pub use encryption::{Encrypter, Identities, check_recipients};
-pub use label::has_files_by_label;
+pub use label::Omissions;
 
 use crate::console::progress::Meter;
 use crate::outcome::Failure;

@@ -5,14 +5,14 @@ use super::args::CreateArgs;
 use super::copy::CopyCommand;
 use super::plan::{KEYS_ADVICE, Plan};
 use super::report::{document, print_verdict};
-use super::rotation::Encoding;
+use super::rotation::{Encoding, Spared};
 use super::target::BackupFile;
 use super::{fetch, notify, rotation};
 use rustchat_admin_api::backup_job::{CopyState, JobReport};
 use rustchat_backup::{Header, of_stopped, peek_header};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
-use rustchat_cli_core::backup_file::{check_recipients, verify};
+use rustchat_cli_core::backup_file::{Omissions, check_recipients, verify};
 use rustchat_cli_core::connection::api::endpoints;
 use rustchat_cli_core::connection::http::Endpoint;
 use rustchat_cli_core::connection::selection::{Need, select};
@@ -96,18 +96,16 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         Some(keep) => {
             let pruned = rotation::prune(&dir, &prefix, &file, keep.get())?;
             deleted.extend(pruned.deleted);
-            if let Some(spared) = pruned.spared {
+            for (file, reason) in pruned.spared {
+                let why = match reason {
+                    Spared::Files => "no later backup has all its files",
+                    Spared::Messages => "later backups lack some of its slots",
+                    Spared::Unknown => "it may have files or slots that later backups lack",
+                };
                 warn(&format!(
-                    "{} is kept in addition to --keep {keep}, because no later backup is known to \
-                     have all files",
-                    spared.display()
-                ));
-            }
-            for unknown in pruned.unknown {
-                warn(&format!(
-                    "{} is kept in addition to --keep {keep}, because it may be the last backup \
-                     with files: make a backup with files, or delete this one",
-                    unknown.display()
+                    "{} is kept in addition to --keep {keep}, because {why}: delete it when you no \
+                     longer need it",
+                    file.display()
                 ));
             }
         }
@@ -167,7 +165,7 @@ impl<'a> Download<'a> {
             }
             found
         };
-        self.target.encrypt(recipients, rotation::has_all_files(head), configuration)
+        self.target.encrypt(recipients, Omissions::of(head), configuration)
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {

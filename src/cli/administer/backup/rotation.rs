@@ -2,8 +2,9 @@
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
-use rustchat_backup::{Header, peek_header};
-use rustchat_cli_core::backup_file;
+use rustchat_backup::peek_header;
+use rustchat_chat::shards::SLOTS;
+use rustchat_cli_core::backup_file::{self, Omissions};
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::outcome::Failure;
 use std::fs;
@@ -45,38 +46,65 @@ pub(super) fn name(prefix: &str, now: Timestamp, encoding: Encoding) -> String {
 /// The result of [`prune`].
 pub(super) struct Pruned {
     pub deleted: Vec<PathBuf>,
-    /// The last backup with files, if it was due for deletion.
-    pub spared: Option<PathBuf>,
-    /// Backups that were due for deletion, but may be the last with files.
-    pub unknown: Vec<PathBuf>,
+    /// Backups that were due for deletion, oldest first.
+    pub spared: Vec<(PathBuf, Spared)>,
+}
+
+/// What a backup has that all later ones lack.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Spared {
+    Messages,
+    Files,
+    /// It is encrypted, and does not say what it lacks.
+    Unknown,
+}
+
+/// The fewest slots whose messages, and whose files, a backup in a set lacks.
+struct Gaps {
+    messages: usize,
+    files: usize,
+}
+
+impl Gaps {
+    /// Adds a backup to the set. Returns what it has, or may have, that the others lack.
+    fn add(&mut self, backup: &Path) -> Option<Spared> {
+        if self.files == 0 {
+            return None;
+        }
+        let Some(Omissions { without_files, slots }) = omissions(backup) else {
+            return Some(Spared::Unknown);
+        };
+        let files = if without_files { SLOTS } else { slots };
+        let spared = (slots < self.messages).then_some(Spared::Messages);
+        let spared = spared.or((files < self.files).then_some(Spared::Files));
+        *self = Self { messages: self.messages.min(slots), files: self.files.min(files) };
+        spared
+    }
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back, and
-/// so does the last backup with files.
+/// so does a backup that has more than all later ones.
 pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result<Pruned, Failure> {
     let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
-    let kept = backups.split_off((backups.len() + 1).saturating_sub(keep));
-    let is_full = |file: &Path| has_files(file) == Some(true);
-    let (mut spared, mut unknown) = (None, Vec::new());
-    if !is_full(new) && !kept.iter().any(|file| is_full(file)) {
-        let last = backups.iter().rposition(|file| is_full(file));
-        spared = last.map(|at| backups.remove(at));
-        unknown.extend(backups.extract_if(last.unwrap_or(0).., |file| has_files(file).is_none()));
+    backups.push(new.to_owned());
+    let mut gaps = Gaps { messages: SLOTS, files: SLOTS };
+    let (mut due, mut spared) = (Vec::new(), Vec::new());
+    for (age, backup) in backups.into_iter().rev().enumerate() {
+        match gaps.add(&backup) {
+            _ if age < keep => {}
+            Some(reason) => spared.insert(0, (backup, reason)),
+            None => due.insert(0, backup),
+        }
     }
-    Ok(Pruned { deleted: delete(backups)?, spared, unknown })
+    Ok(Pruned { deleted: delete(due)?, spared })
 }
 
-/// Whether a backup has the files of all shards.
-pub(super) fn has_all_files(header: &Header) -> bool {
-    !header.without_files && header.missing_slots.is_empty()
-}
-
-/// The same for a file. `None` if it is encrypted and does not say.
-fn has_files(backup: &Path) -> Option<bool> {
+/// `None` if the backup is encrypted and does not say. An unreadable one lacks everything.
+fn omissions(backup: &Path) -> Option<Omissions> {
     if backup.to_string_lossy().ends_with(ENCRYPTED) {
-        return backup_file::has_files_by_label(backup);
+        return Omissions::of_encrypted(backup);
     }
     let header = || {
         let mut reader = backup_file::open(backup, &[]).ok()?;
@@ -88,7 +116,8 @@ fn has_files(backup: &Path) -> Option<bool> {
         }
         None
     };
-    Some(header().is_some_and(|header| has_all_files(&header)))
+    let everything = Omissions { without_files: true, slots: SLOTS };
+    Some(header().as_ref().map_or(everything, Omissions::of))
 }
 
 /// The time in the part of a backup's name that follows the prefix.
@@ -137,6 +166,9 @@ fn delete(files: Vec<PathBuf>) -> Result<Vec<PathBuf>, Failure> {
 mod tests {
     use super::*;
 
+    const FULL: Omissions = Omissions { without_files: false, slots: 0 };
+    const TEXTS: Omissions = Omissions { without_files: true, slots: 0 };
+
     #[test]
     fn only_the_oldest_backups_of_the_same_cluster_are_deleted() {
         let dir = tempfile::tempdir().unwrap();
@@ -159,7 +191,7 @@ mod tests {
         let newest = |cluster| newest_if_encrypted(dir.path(), cluster).unwrap();
         assert!(newest("west").unwrap().to_string_lossy().ends_with("04.000Z.backup.age"));
         assert_eq!(newest("we"), None);
-        encrypt(&new, true);
+        encrypt(&new, FULL);
         assert_eq!(prune(dir.path(), &own, &new, 3).unwrap().deleted, [oldest]);
         assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
         assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().deleted.len(), 2);
@@ -168,10 +200,10 @@ mod tests {
     }
 
     /// Writes a backup that is encrypted to a new key.
-    fn encrypt(path: &Path, has_files: bool) {
+    fn encrypt(path: &Path, omissions: Omissions) {
         let recipient = age::pq::Identity::generate().to_public().to_string();
         let file = fs::File::create(path).unwrap();
-        backup_file::Encrypter::new(&[recipient], has_files, file).unwrap().finish().unwrap();
+        backup_file::Encrypter::new(&[recipient], omissions, file).unwrap().finish().unwrap();
     }
 
     fn encrypted_at(dir: &Path, second: i64) -> PathBuf {
@@ -179,34 +211,46 @@ mod tests {
         dir.join(name("west-", Timestamp::from_second(second).unwrap(), encoding))
     }
 
-    /// Adds a backup and keeps two. Returns the times of the deleted, spared and unknown backups.
-    fn rotate(dir: &Path, second: i64, has_files: bool) -> [Vec<i64>; 3] {
+    /// Adds a backup and keeps two. Returns the times of the deleted and the spared backups.
+    fn rotate(dir: &Path, second: i64, omissions: Omissions) -> (Vec<i64>, Vec<(i64, Spared)>) {
         let new = encrypted_at(dir, second);
-        encrypt(&new, has_files);
-        let Pruned { deleted, spared, unknown } = prune(dir, "west-", &new, 2).unwrap();
+        encrypt(&new, omissions);
+        let Pruned { deleted, spared } = prune(dir, "west-", &new, 2).unwrap();
         let time = |file: PathBuf| (0..second).find(|at| encrypted_at(dir, *at) == file).unwrap();
-        [deleted, Vec::from_iter(spared), unknown]
-            .map(|files| files.into_iter().map(time).collect())
+        let spared = spared.into_iter().map(|(file, reason)| (time(file), reason));
+        (deleted.into_iter().map(time).collect(), spared.collect())
     }
 
     #[test]
     fn the_last_encrypted_backup_with_files_outlasts_those_without() {
         let dir = tempfile::tempdir().unwrap();
-        rotate(dir.path(), 0, true);
-        rotate(dir.path(), 1, false);
-        assert_eq!(rotate(dir.path(), 2, false), [vec![], vec![0], vec![]]);
-        assert_eq!(rotate(dir.path(), 3, false), [vec![1], vec![0], vec![]]);
-        assert_eq!(rotate(dir.path(), 4, true), [vec![0, 2], vec![], vec![]]);
+        rotate(dir.path(), 0, FULL);
+        rotate(dir.path(), 1, TEXTS);
+        assert_eq!(rotate(dir.path(), 2, TEXTS), (vec![], vec![(0, Spared::Files)]));
+        assert_eq!(rotate(dir.path(), 3, TEXTS), (vec![1], vec![(0, Spared::Files)]));
+        assert_eq!(rotate(dir.path(), 4, FULL), (vec![0, 2], vec![]));
     }
 
     #[test]
-    fn encrypted_backups_of_earlier_versions_stay_until_a_later_one_has_files() {
+    fn the_last_messages_and_files_from_before_a_loss_outlast_later_backups() {
         let dir = tempfile::tempdir().unwrap();
-        for second in 0..5 {
+        let after_loss = Omissions { slots: 64, ..FULL };
+        for (second, omissions) in (0..).zip([FULL, FULL, TEXTS, after_loss, after_loss]) {
+            rotate(dir.path(), second, omissions);
+        }
+        let spared = vec![(1, Spared::Files), (2, Spared::Messages)];
+        assert_eq!(rotate(dir.path(), 5, after_loss), (vec![3], spared));
+    }
+
+    #[test]
+    fn encrypted_backups_of_earlier_versions_stay_until_a_later_one_is_complete() {
+        let dir = tempfile::tempdir().unwrap();
+        for second in 0..4 {
             fs::write(encrypted_at(dir.path(), second), "age-encryption.org/v1\n").unwrap();
         }
-        encrypt(&encrypted_at(dir.path(), 1), true);
-        assert_eq!(rotate(dir.path(), 5, false), [vec![0], vec![1], vec![2, 3]]);
-        assert_eq!(rotate(dir.path(), 6, true), [vec![1, 2, 3, 4], vec![], vec![]]);
+        encrypt(&encrypted_at(dir.path(), 1), FULL);
+        let spared = vec![(1, Spared::Files), (2, Spared::Unknown)];
+        assert_eq!(rotate(dir.path(), 4, TEXTS), (vec![0], spared));
+        assert_eq!(rotate(dir.path(), 5, FULL), (vec![1, 2, 3], vec![]));
     }
 }

@@ -4,7 +4,7 @@ use super::rotation::Encoding;
 use rustchat_admin_api::progress::Progress;
 use rustchat_backup::WithConfiguration;
 use rustchat_chat::text::units::size_in_words;
-use rustchat_cli_core::backup_file::{Compressor, Encrypter, Identities};
+use rustchat_cli_core::backup_file::{Compressor, Encrypter, Identities, Omissions};
 use rustchat_cli_core::console::output::warn;
 use rustchat_cli_core::console::progress::Meter;
 use rustchat_cli_core::machine::archive::{already_exists, failed};
@@ -72,13 +72,13 @@ impl BackupFile {
     pub(super) fn encrypt(
         &mut self,
         recipients: &[String],
-        has_files: bool,
+        omissions: Omissions,
         configuration: impl FnOnce() -> Option<Vec<u8>>,
     ) -> Result<(), Failure> {
         if recipients.is_empty() {
             return Ok(());
         }
-        self.encrypter = Some(Encrypter::new(recipients, has_files, self.file.try_clone()?)?);
+        self.encrypter = Some(Encrypter::new(recipients, omissions, self.file.try_clone()?)?);
         if let Some(configuration) = configuration() {
             let size = size_in_words(configuration.len() as u64);
             self.configuration = WithConfiguration::new(configuration);
