@@ -50,6 +50,8 @@ pub struct ExportRequest {
 pub struct Exported {
     pub messages: u64,
     pub events: u64,
+    /// The markers for messages that the cluster has lost.
+    pub lost: u64,
     /// Servers that do not answer. Events that only they know are missing.
     pub silent: Vec<String>,
     /// Messages whose files cannot be had now.
@@ -139,6 +141,7 @@ async fn write_timeline(
             out.write_all(transcript.run(run, author).as_bytes())?;
             let changes = run.bodies.iter().filter(|body| body.is_change()).count() as u64;
             exported.messages += run.count() - changes;
+            exported.lost += if run.is_lost() { run.count() } else { 0 };
         }
     }
     if has_begun {

@@ -111,6 +111,13 @@ async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<C
     for server in &exported.silent {
         warn(&format!("{server} does not answer: events that only it knows are missing"));
     }
+    if let count @ 1.. = exported.lost {
+        let messages = if count == 1 { "message is" } else { "messages are" };
+        warn(&format!(
+            "{count} {messages} lost, not deleted: markers from (lost) replace them, with the time \
+             of a later message"
+        ));
+    }
     let is_complete = exported.silent.is_empty() && exported.missing_files.is_empty();
     Ok(if is_complete { End::Done } else { End::Degraded })
 }

@@ -2,7 +2,7 @@
 
 use super::backups::{has, merge, whole};
 use super::history::fetch;
-use super::{History, SOON, Sharded};
+use super::{History, SOON, Sharded, dropped};
 use crate::edits::change;
 use crate::harness::{Raw, ends, texts, wait_until};
 use crate::irc::socket::{Irc, privmsg_texts};
@@ -302,6 +302,7 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     assert_eq!(resend(&cluster, &history, room), Outcome::Refused(Refusal::NoSuchConversation));
     let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);
     assert!(exported.contains("afterwards") && exported.contains("lost"), "{exported}");
+    assert!(exported.contains("603 messages are lost"), "{exported}");
     assert!(ends(&cluster.rustchat(&["user", "export", "alice"]), 0).contains("history was lost"));
     let deleted = cluster.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
     assert!(ends(&deleted, 0).contains("lost messages were not deleted"));
@@ -349,6 +350,25 @@ fn without_a_holder_only_a_deletion_passes_and_the_sender_is_told() {
         accepted.push(matches!(outcome, Outcome::Committed { .. }));
     }
     assert_eq!(accepted, [false, false, true]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_script_is_told_which_room_waits_for_a_holder() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let history = History::fill(&cluster, 16, 2);
+    let (room, name) = room_at(&cluster, &history, 1);
+    dropped(&cluster);
+    cluster.lose_disk(1);
+    let mut alice = with_warnings(&cluster);
+    alice.login("alice", PASSWORD);
+    let cursor = Cursor { cluster: alice.challenge.0, generation: 1, positions: Vec::new() };
+    alice.send(&Request::Resume { cursor, have: vec![(room, Seq(1))] });
+    let warning = next_warning(&mut alice);
+    assert!(
+        warning.contains(&format!("messages in {name} are delayed from seq 2 on")),
+        "{warning}"
+    );
 }
 
 #[test]

@@ -17,6 +17,9 @@ use rustchat_wire::message::{ConversationInfo, MarkEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
+/// Failed reads of a page after which the client is warned. They take longer than a failover.
+const READS_BEFORE_WARNING: u32 = 6;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct PushPosition {
     /// All messages up to this seq were pushed, or are not needed.
@@ -28,13 +31,13 @@ struct PushPosition {
     visibility: Visibility,
     /// The last seq in the room's last description. `None` in a direct conversation.
     described: Option<Seq>,
-    /// The last attempt to read a page has failed, because its replicas did not answer.
-    is_blocked: bool,
+    /// How often in a row the next page could not be read, because its replicas did not answer.
+    failed_reads: u32,
 }
 
 impl PushPosition {
     const fn new(sent: Seq, last: Seq, echo: Seq) -> Self {
-        Self { sent, last, echo, visibility: Visibility::All, described: None, is_blocked: false }
+        Self { sent, last, echo, visibility: Visibility::All, described: None, failed_reads: 0 }
     }
 
     fn gap(&self) -> Gap {
@@ -370,10 +373,10 @@ impl Delivery {
         if self.is_newest_first
             && self.scan.is_none()
             && let Some(position) = self.positions.get_mut(&id)
-            && position.is_blocked
+            && position.failed_reads > 0
             && position.last < posted.first_seq
         {
-            position.is_blocked = false;
+            position.failed_reads = 0;
             self.skip_to(id, posted.first_seq.previous());
             self.clear_backlog(id);
         }
@@ -458,7 +461,7 @@ impl Delivery {
             self.shorten_page(request, page);
         }
         let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
-        position.is_blocked = false;
+        position.failed_reads = 0;
         let seqs = upto.since(position.sent);
         position.sent = upto;
         position.last = position.last.max(upto);
@@ -490,14 +493,16 @@ impl Delivery {
         self.unwritten.clear();
     }
 
-    /// Sets a conversation aside, because no server that holds its next page answers.
-    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) {
-        if self.end_read().is_some()
-            && let Some(position) = self.positions.get_mut(&conversation)
-        {
-            position.is_blocked = true;
-            self.unreachable.insert(conversation);
-        }
+    /// Sets a conversation aside, because no server that holds its next page answers. Returns the
+    /// first seq of that page if the client is to be warned now. An interactive client is not, since
+    /// it skips to new messages and shows the gap.
+    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) -> Option<Seq> {
+        let request = self.end_read()?;
+        let position = self.positions.get_mut(&conversation)?;
+        position.failed_reads = position.failed_reads.saturating_add(1);
+        self.unreachable.insert(conversation);
+        let is_due = position.failed_reads == READS_BEFORE_WARNING && !self.is_newest_first;
+        is_due.then_some(request.from)
     }
 
     /// Allows another attempt for the conversations that were set aside.

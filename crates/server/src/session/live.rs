@@ -400,8 +400,10 @@ impl Session {
                 }
             }
             Err(Failure::NoHolder) => {
-                live.delivery.on_unreachable(conversation);
                 live.ask_holders_again.get_or_insert(now + HOLDER_RETRY);
+                if let Some(from) = live.delivery.on_unreachable(conversation) {
+                    self.warn_of_stalled_delivery(conversation, from);
+                }
             }
             Err(_) => self.close_with("this server cannot read its store now"),
         }

@@ -5,7 +5,7 @@ use super::futile::Change;
 use crate::federation::remnants::Remnant;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{BodyKind, MentionOutcome, Unnotified};
 use rustchat_chat::name::UserName;
@@ -81,17 +81,34 @@ impl Session {
     /// The client may have got the message before it was lost, and would keep showing its old text.
     pub(super) fn warn_of_hidden_edit(&mut self, conversation: ConversationId) {
         if self.knows(ClientFeatures::WARNINGS) {
-            let place = self.context.state.read(|r| {
-                let room = r.state.room(conversation).filter(|room| !room.is_group());
-                room.and_then(|room| room.row.name.as_ref()).map(ToString::to_string)
-            });
-            let place = place.unwrap_or_else(|| "one of your conversations".to_owned());
+            let place = self.place(conversation);
             let text = format!(
                 "an edit in {place} cannot be shown, because the cluster no longer has its \
                  message: if you still see that message, its text is out of date"
             );
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
+    }
+
+    /// Tells a client that receives messages in order why it gets none in this conversation.
+    pub(super) fn warn_of_stalled_delivery(&mut self, conversation: ConversationId, from: Seq) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            let place = self.place(conversation);
+            let text = format!(
+                "messages in {place} are delayed from seq {from} on, including new and urgent ones, \
+                 until a server that stores them answers: see `rustchat status`"
+            );
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    /// How a warning names a conversation.
+    fn place(&self, conversation: ConversationId) -> String {
+        let name = self.context.state.read(|r| {
+            let room = r.state.room(conversation).filter(|room| !room.is_group());
+            room.and_then(|room| room.row.name.as_ref()).map(ToString::to_string)
+        });
+        name.unwrap_or_else(|| "one of your conversations".to_owned())
     }
 
     /// Tells the sender which of the names in their messages have notified nobody.
