@@ -13,7 +13,7 @@ const TAG: &str = "rustchat";
 /// More than a header with 500 post-quantum recipients.
 const HEADER_BYTES: u64 = 1 << 20;
 
-/// What a backup lacks.
+/// Describes the data that is missing from a backup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Omissions {
     pub without_files: bool,

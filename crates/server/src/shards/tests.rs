@@ -247,7 +247,8 @@ fn a_server_that_stands_in_keeps_its_slots_until_they_have_a_holder() {
 
 #[test]
 fn a_lost_slot_with_several_parts_has_no_holder_until_they_are_merged() {
-    let (all, none) = (Slots::ALL, Slots::NONE);
+    let all = Slots::ALL;
+    let none = Slots::NONE;
     // Server 1 is removed while the others copy from it.
     let held_after_loss = |copying: &[u64], format| {
         let server =

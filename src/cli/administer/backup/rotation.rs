@@ -50,23 +50,26 @@ pub(super) struct Pruned {
     pub spared: Vec<(PathBuf, Spared)>,
 }
 
-/// What a backup has that all later ones lack.
+/// The reason why a backup is kept although it is due for deletion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Spared {
+    /// It has messages that are missing from all later backups.
     Messages,
+    /// It has files that are missing from all later backups.
     Files,
     /// It is encrypted, and does not say what it lacks.
     Unknown,
 }
 
-/// The fewest slots whose messages, and whose files, a backup in a set lacks.
+/// The lowest numbers of slots with missing messages and with missing files, among the backups that
+/// were added so far.
 struct Gaps {
     messages: usize,
     files: usize,
 }
 
 impl Gaps {
-    /// Adds a backup to the set. Returns what it has, or may have, that the others lack.
+    /// Adds the next older backup. Returns the reason to keep it, if there is one.
     fn add(&mut self, backup: &Path) -> Option<Spared> {
         if self.files == 0 {
             return None;
@@ -90,7 +93,8 @@ pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result
     backups.sort();
     backups.push(new.to_owned());
     let mut gaps = Gaps { messages: SLOTS, files: SLOTS };
-    let (mut due, mut spared) = (Vec::new(), Vec::new());
+    let mut due = Vec::new();
+    let mut spared = Vec::new();
     for (age, backup) in backups.into_iter().rev().enumerate() {
         match gaps.add(&backup) {
             _ if age < keep => {}
