@@ -4,7 +4,7 @@
 use super::cluster::Settings;
 use super::disks::{assert_as_planned, dropped};
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, ends, texts, wait_until};
+use crate::harness::{Cluster, Stores, ends, over_every_store, texts, wait_until};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{Slots, slot_of};
 
@@ -140,13 +140,16 @@ fn without_a_majority_a_search_has_the_part_of_the_last_server_and_says_so() {
     assert!(!output.status.success() && err.contains("messages are missing"), "{err}");
 }
 
-#[test]
-#[ignore = "slow: tests/all"]
-fn messages_that_survive_a_loss_on_one_server_reach_all_replicas() {
-    let mut cluster = Sharded::start(&[1, 0, 0, 0, 0], 1);
+over_every_store!(
+    #[ignore = "slow: tests/all"]
+    messages_that_survive_a_loss_on_one_server_reach_all_replicas
+);
+
+fn messages_that_survive_a_loss_on_one_server_reach_all_replicas(stores: Stores) {
+    let mut cluster = Sharded::start_with(stores.setup(), &[1, 0, 0, 0, 0], 1, &[]);
     let mut history = History::fill(&cluster, 4, 1);
     dropped(&cluster);
-    cluster.lose_disk(1);
+    cluster.kill(1);
     history.messages.clear();
     cluster.set_all(&[("repair_after", "1s")]);
     // Server 3 takes over from server 2, and so lacks the first new messages.
