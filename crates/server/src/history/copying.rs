@@ -2,7 +2,7 @@
 
 use super::History;
 use super::holders::Urgency;
-use super::values::{Value, last_seq};
+use super::values::{Value, Values, last_seq, total_bytes};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::shards::slot_of;
 use rustchat_store::StoreError;
@@ -31,10 +31,21 @@ impl History {
         };
         let copy = self.read_elsewhere(slot, &request, Urgency::Copy, &accept).await;
         let Ok((page, last)) = copy else { return Ok(None) };
-        let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
+        self.adopt(&adoption, id, page, SeqRange { from: seqs.from, to: last }).await.map(Some)
+    }
+
+    /// Stores a page that covers these seqs. Returns the next seq to copy and the page's size.
+    pub(super) async fn adopt(
+        &self,
+        adoption: &Adoption<'_>,
+        id: ConversationId,
+        page: Values,
+        covered: SeqRange,
+    ) -> Result<(Seq, u64), StoreError> {
+        let bytes = total_bytes(&page);
         let removed_upto = self.state.read(|r| r.state.removed_upto(id));
         let is_stored = adoption.write(id, page, removed_upto).await?;
-        Ok(Some((if is_stored { last + 1 } else { seqs.from }, bytes)))
+        Ok((if is_stored { covered.to + 1 } else { covered.from }, bytes))
     }
 
     /// The last seq that a page of this server covers. `None` if it lacks messages of a held slot.

@@ -3,7 +3,7 @@
 
 use super::copying::PAGE_BYTES;
 use super::holders::Urgency;
-use super::values::{Value, last_seq};
+use super::values::{Value, last_seq, total_bytes};
 use super::{History, HistoryError, if_held};
 use futures::future::join_all;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq, SeqRange};
@@ -58,13 +58,12 @@ impl History {
         seqs: SeqRange,
         source: NodeId,
     ) -> Result<Option<(Seq, u64)>, StoreError> {
-        let size = |page: &[Value]| page.iter().map(|(_, value)| value.len() as u64).sum();
         let adoption = Adoption::begin(&*self.store).await;
         let own = reliable_page(&*self.store, id, seqs, PAGE_BYTES).await;
         let Some(own) = unless_damaged(own)? else { return Ok(None) };
         let Some((from, after)) = first_gap(&own, seqs.from) else { return Ok(None) };
         if from > seqs.from {
-            return Ok(Some((from, size(&own))));
+            return Ok(Some((from, total_bytes(&own))));
         }
         let to = after.map_or(seqs.to, |after| after - 1);
         let span = Span { conversation: id, from, to, max_bytes: PAGE_BYTES };
@@ -75,9 +74,6 @@ impl History {
         };
         let last = answer.values.last().map_or(Some(to), |(_, value)| last_seq(value));
         let Some(last) = last.filter(|last| *last >= from) else { return Ok(None) };
-        let bytes = size(&answer.values);
-        let removed_upto = self.state.read(|r| r.state.removed_upto(id));
-        let is_stored = adoption.write(id, answer.values, removed_upto).await?;
-        Ok(Some((if is_stored { last + 1 } else { from }, bytes)))
+        self.adopt(&adoption, id, answer.values, SeqRange { from, to: last }).await.map(Some)
     }
 }

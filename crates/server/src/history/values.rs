@@ -45,3 +45,7 @@ pub fn extent_of(row: &Row) -> Result<(ConversationId, SeqRange), WireError> {
     let (runs, _) = stored::decode_runs(row.value.clone())?;
     Ok((conversation, SeqRange::new(first, runs.last().map_or(first, Run::last_seq))))
 }
+
+pub(super) fn total_bytes(page: &[Value]) -> u64 {
+    page.iter().map(|(_, value)| value.len() as u64).sum()
+}

@@ -494,8 +494,8 @@ impl Delivery {
     }
 
     /// Sets a conversation aside, because no server that holds its next page answers. Returns the
-    /// first seq of that page if the client is to be warned now. An interactive client is not, since
-    /// it skips to new messages and shows the gap.
+    /// first seq of that page if the client is to be warned now. An interactive client is not,
+    /// since it skips to new messages and shows the gap.
     pub(super) fn on_unreachable(&mut self, conversation: ConversationId) -> Option<Seq> {
         let request = self.end_read()?;
         let position = self.positions.get_mut(&conversation)?;
