@@ -2,9 +2,8 @@
 
 use crate::charset;
 use encoding_rs::Encoding;
+use rustchat_photos::SNIFFED_BYTES;
 
-/// Bytes by which a content is judged.
-pub(super) const SNIFFED_BYTES: usize = 1024;
 /// The extension of a kind of file, and the offset and bytes of its signature.
 const SIGNATURES: [(&str, usize, &[u8]); 10] = [
     ("png", 0, b"\x89PNG"),

@@ -97,7 +97,7 @@ fn is_file(request: &Request) -> bool {
 /// Whether the body is a compressed file, such as a backup, which is posted as it came.
 pub fn is_archive(request: &Request) -> bool {
     let content_type = request.content_type.clone();
-    let body = gzip::beginning(&request.body, media::SNIFFED_BYTES);
+    let body = gzip::beginning(&request.body, rustchat_photos::SNIFFED_BYTES);
     let unpacked =
         Request { body, content_type, file_name: request.file_name.clone(), ..Request::default() };
     request.takes_files() && Multipart::of(&unpacked).is_none() && is_file(&unpacked)

@@ -1,11 +1,12 @@
 //! Takes the files out of a multipart body. The other parts remain, without preamble and epilogue.
 
-use super::media::{self, SNIFFED_BYTES};
+use super::media;
 use super::output::Output;
 use crate::request::Request;
 use crate::{charset, form};
 use encoding_rs::UTF_8;
 use memchr::memmem;
+use rustchat_photos::SNIFFED_BYTES;
 
 /// The longest headers of a part.
 const HEADER_BYTES: usize = 8 * 1024;
