@@ -222,9 +222,18 @@ test("texts and files of others never run as the page", async (t) => {
   );
 });
 
-test("an attached archive is marked, because it may keep GPS data", async (t) => {
+test("an attached archive is marked by its name or content, because it may keep GPS data", async (t) => {
   const alice = await Tab.join(t, await Cluster.start(t, { size: 1 }), "alice");
-  for (const name of ["db.log", "trip.zip"]) await alice.give("drop", name, Buffer.from("data"));
+  // Both are longer than the part that is examined.
+  const packed = (start) => zlib.gzipSync(Buffer.concat([Buffer.from(start), randomBytes(9000)]));
+  const files = [
+    ["db.log", Buffer.from("data")],
+    ["db.log.gz", packed("started at noon")],
+    ["trip.zip", Buffer.from("data")],
+    ["trip", Buffer.from("PK\x03\x04")],
+    ["trip.gz", packed("PK\x03\x04")],
+  ];
+  for (const [name, content] of files) await alice.give("drop", name, content);
   const marked = async () => (await alice.texts(".attached .extra")).map((one) => /GPS/.test(one));
-  await becomes(marked, [false, true]);
+  await becomes(marked, [false, false, true, true, true]);
 });

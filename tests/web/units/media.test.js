@@ -3,7 +3,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { mayKeepLocation, withoutPosition } from "../../../assets/web/app/files/position.js";
+import { gzipSync } from "node:zlib";
+import {
+  contentMayKeepLocation,
+  nameMayKeepLocation,
+} from "../../../assets/web/app/files/location-warning.js";
+import { withoutPosition } from "../../../assets/web/app/files/position.js";
 
 const shared = JSON.parse(readFileSync(new URL("../../shared/media.json", import.meta.url)));
 
@@ -25,6 +30,16 @@ for (const [name, parts] of shared.cases) {
 }
 
 test("senders are warned of files that may keep a location", () => {
-  assert.deepEqual(shared.may_keep_location.filter(mayKeepLocation), shared.may_keep_location);
-  assert.deepEqual(shared.no_warning.filter(mayKeepLocation), []);
+  assert.deepEqual(shared.may_keep_location.filter(nameMayKeepLocation), shared.may_keep_location);
+  assert.deepEqual(shared.no_warning.filter(nameMayKeepLocation), []);
 });
+
+for (const [name, warned, parts] of shared.contents) {
+  test(`the content counts if the name says nothing: ${name}`, async () => {
+    const isWarned = (content) => contentMayKeepLocation(new Blob([content]));
+    const content = file(parts, 0);
+    assert.equal(await isWarned(content), warned === "always");
+    for (const level of [0, 9])
+      assert.equal(await isWarned(gzipSync(content, { level })), warned !== "never");
+  });
+}

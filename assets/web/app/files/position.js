@@ -45,13 +45,6 @@ const PIECE_BYTES = 16 << 20;
 /** It bounds the work for a hostile file. */
 const BLOCKS = 256;
 
-/** As in crates/photos/src/warning.rs. */
-const KEEPING_NAME =
-  /\.(zip|7z|rar|tgz|tar(\.(gz|bz2|xz|zst))?|mp[4g]|m4v|mov|3gp|mkv|webm|avi|m2?ts|wmv|flv|ogv|mxf|jxl|(jpe?g|png|heic)\.gz)$/i;
-
-/** Whether GPS locations may remain in a file of this name. @param {string} name */
-export const mayKeepLocation = (name) => KEEPING_NAME.test(name);
-
 /** One character for each byte. @param {Bytes} bytes */
 const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
 

@@ -62,12 +62,21 @@ export class Drafts {
    * @param {Promise<storage.Attachment>} prepared
    */
   attach(attached, prepared, draft = this.current) {
-    void read(attached, prepared).then(() => {
-      const holder = this.all.find((one) => one.attached.includes(attached));
-      if (holder) this.#save(holder);
-      this.onChange();
-    });
+    void read(attached, prepared).then(() => this.#onFileChange(attached));
     this.change({ attached: [...draft.attached, attached] }, draft);
+  }
+
+  /** @param {storage.Attached} attached */
+  warnOfLocation(attached) {
+    attached.mayKeepLocation = true;
+    this.#onFileChange(attached);
+  }
+
+  /** @param {storage.Attached} attached */
+  #onFileChange(attached) {
+    const holder = this.all.find((one) => one.attached.includes(attached));
+    if (holder) this.#save(holder);
+    this.onChange();
   }
 
   /** Puts a draft into the input, and sets aside what is there. @param {Draft} draft */

@@ -1,6 +1,7 @@
 // The input of one conversation: it shows the draft, and turns keys, pastes and files into changes.
 
 import { LIMITS } from "../generated.js";
+import { contentMayKeepLocation } from "../files/location-warning.js";
 import { prepare } from "../files/transfer.js";
 import { mayWrite } from "../model/member-rights.js";
 import { emojiPart } from "../parts.js";
@@ -149,9 +150,21 @@ export class Composer {
     if (isEdit) return warn("An edit cannot add a file. Finish it first.");
     if (attached.length + files.length > LIMITS.uploads)
       return warn(`Send at most ${LIMITS.uploads} files at a time.`);
-    for (const file of files)
-      this.#drafts.attach({ name: safeName(file.name), size: file.size, source }, prepare(file));
+    for (const file of files) void this.#attachOne(file, source);
     this.input.focus();
+  }
+
+  /**
+   * @param {File} file
+   * @param {Attached["source"]} source
+   */
+  async #attachOne(file, source) {
+    const drafts = this.#drafts;
+    const attached = { name: safeName(file.name), size: file.size, source };
+    // `prepare` reports a file that cannot be read.
+    const mayKeepLocation = contentMayKeepLocation(file).catch(() => false);
+    drafts.attach(attached, prepare(file));
+    if (await mayKeepLocation) drafts.warnOfLocation(attached);
   }
 
   /**

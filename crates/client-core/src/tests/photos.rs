@@ -4,11 +4,11 @@ use super::for_seeds;
 use crate::NewFile;
 use crate::files::Spool;
 use flate2::Compression;
-use flate2::read::ZlibEncoder;
+use flate2::read::{GzEncoder, ZlibEncoder};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use rustchat_chat::files::FileInfo;
-use rustchat_photos::location_warning;
+use rustchat_photos::{SNIFFED_BYTES, location_warning};
 use std::io::Read;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
@@ -111,19 +111,24 @@ fn a_heif_image_loses_its_position_and_nothing_else() {
 
 const MEDIA: &str = include_str!("../../../../tests/shared/media.json");
 
-/// The name of each case in `tests/shared/media.json`, its file, and what is sent of it.
-fn media() -> Vec<(String, [Vec<u8>; 2])> {
-    let mut shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
-    let cases: Vec<(String, Vec<String>)> = serde_json::from_value(shared["cases"].take()).unwrap();
+/// A file of parts as in `tests/shared/media.json`: side 0 is given, and side 1 is sent.
+fn file_of(parts: &[String], side: usize) -> Vec<u8> {
     let bytes = |part: &str| match (part.strip_prefix('\''), part.strip_prefix('*')) {
         (Some(text), _) => text.as_bytes().to_vec(),
         (_, Some(count)) => vec![0; count.parse().unwrap()],
         _ => hex::decode(part.replace(' ', "")).unwrap(),
     };
-    let file = |parts: &[String], side: usize| {
-        parts.iter().flat_map(|part| bytes(part.split('|').nth(side).unwrap_or(part))).collect()
-    };
-    cases.into_iter().map(|(name, parts)| (name, [0, 1].map(|side| file(&parts, side)))).collect()
+    parts.iter().flat_map(|part| bytes(part.split('|').nth(side).unwrap_or(part))).collect()
+}
+
+/// The name of each case in `tests/shared/media.json`, its file, and what is sent of it.
+fn media() -> Vec<(String, [Vec<u8>; 2])> {
+    let mut shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
+    let cases: Vec<(String, Vec<String>)> = serde_json::from_value(shared["cases"].take()).unwrap();
+    cases
+        .into_iter()
+        .map(|(name, parts)| (name, [0, 1].map(|side| file_of(&parts, side))))
+        .collect()
 }
 
 #[test]
@@ -238,6 +243,25 @@ fn senders_are_warned_of_files_that_may_keep_a_location() {
                 is_warned,
                 "{name}"
             );
+        }
+    }
+}
+
+#[test]
+fn the_content_counts_if_the_name_says_nothing() {
+    let is_warned = |content: &[u8]| {
+        location_warning("stdin", &content[..content.len().min(SNIFFED_BYTES)]).is_some()
+    };
+    let mut shared: serde_json::Value = serde_json::from_str(MEDIA).unwrap();
+    let contents: Vec<(String, String, Vec<String>)> =
+        serde_json::from_value(shared["contents"].take()).unwrap();
+    for (name, warned, parts) in contents {
+        let content = file_of(&parts, 0);
+        assert_eq!(is_warned(&content), warned == "always", "{name}");
+        for level in [Compression::none(), Compression::best()] {
+            let mut packed = Vec::new();
+            GzEncoder::new(&content[..], level).read_to_end(&mut packed).unwrap();
+            assert_eq!(is_warned(&packed), warned != "never", "{name} in gzip");
         }
     }
 }

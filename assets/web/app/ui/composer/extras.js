@@ -2,7 +2,7 @@
 
 import { readContent } from "../../client/contents.js";
 import { commandIn, usage } from "../../commands/parse.js";
-import { mayKeepLocation } from "../../files/position.js";
+import { nameMayKeepLocation } from "../../files/location-warning.js";
 import { problemOf } from "../../model/draft.js";
 import { rarePart } from "../../parts.js";
 import { sizeInWords } from "../../text/file-line.js";
@@ -148,7 +148,7 @@ export class Extras {
     const remove = () =>
       drafts.change({ attached: drafts.current.attached.filter((one) => one !== attached) });
     const row = this.#row(attached);
-    const mayHaveGps = !problem && mayKeepLocation(name);
+    const mayHaveGps = !problem && (attached.mayKeepLocation || nameMayKeepLocation(name));
     const props = { shown, name, details, mayHaveGps, remove };
     render(row, props, ({ shown, name, details, mayHaveGps, remove }) => [
       shown,
