@@ -44,6 +44,9 @@ pub struct Header {
     /// Slots in which the cluster had already lost messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub incomplete_slots: Vec<Slot>,
+    /// The version of the shard map, if there are incomplete slots. A further loss changes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incomplete_version: Option<u64>,
     pub members: Vec<Member>,
     /// Slots that only other servers held. With any, the backup is partial.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

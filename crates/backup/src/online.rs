@@ -35,6 +35,7 @@ pub async fn stream(
         stale,
         missing,
         incomplete: view.shards.incomplete,
+        shards_version: view.shards.version,
         without_files,
     };
     Source::new(&*own.store, &view.checkpoint, view.state, HistorySource::Gathered(history), &about)

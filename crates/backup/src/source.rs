@@ -34,6 +34,8 @@ pub(crate) struct BackupOptions {
     pub missing: Slots,
     /// Slots in which the cluster has lost messages.
     pub incomplete: Slots,
+    /// The version of the shard map.
+    pub shards_version: u64,
     pub without_files: bool,
 }
 
@@ -108,6 +110,7 @@ impl Source {
             generation: meta.generation,
             hash: hex::encode(checkpoint.hash),
             incomplete_slots: about.incomplete.iter().collect(),
+            incomplete_version: (!about.incomplete.is_empty()).then_some(about.shards_version),
             members: manifest::members(checkpoint),
             missing_slots: about.missing.iter().collect(),
             offline: about.offline,

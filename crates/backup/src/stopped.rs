@@ -26,7 +26,14 @@ pub async fn of_stopped(
     let shards = state.read(|r| r.state.shards().clone());
     let missing = !shards.held_by(store.identity().raft_id);
     let incomplete = shards.incomplete;
-    let about = BackupOptions { offline: true, stale: true, missing, incomplete, without_files };
+    let about = BackupOptions {
+        offline: true,
+        stale: true,
+        missing,
+        incomplete,
+        shards_version: shards.version,
+        without_files,
+    };
     let complete = if store.damage().is_unreliable() { Slots::NONE } else { !missing - incomplete };
     let history = HistorySource::Stored { store: Arc::clone(&store), complete, after: None };
     Source::new(&*store, &replica.checkpoint(), replica.state_rows(), history, &about)

@@ -99,7 +99,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
             for (file, reason) in pruned.spared {
                 let why = match reason {
                     Spared::Files => "no later backup has all its files",
-                    Spared::Messages => "later backups lack some of its slots",
+                    Spared::Messages => "later backups may lack some of its messages",
                     Spared::Unknown => "it may have files or slots that later backups lack",
                 };
                 warn(&format!(

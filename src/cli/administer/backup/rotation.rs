@@ -3,7 +3,6 @@
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use rustchat_backup::peek_header;
-use rustchat_chat::shards::SLOTS;
 use rustchat_cli_core::backup_file::{self, Omissions};
 use rustchat_cli_core::machine::archive::failed;
 use rustchat_cli_core::outcome::Failure;
@@ -53,7 +52,7 @@ pub(super) struct Pruned {
 /// The reason why a backup is kept although it is due for deletion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Spared {
-    /// It has messages that are missing from all later backups.
+    /// It may have messages that are missing from all later backups.
     Messages,
     /// It has files that are missing from all later backups.
     Files,
@@ -61,42 +60,36 @@ pub(super) enum Spared {
     Unknown,
 }
 
-/// The lowest numbers of slots with missing messages and with missing files, among the backups that
-/// were added so far.
-struct Gaps {
-    messages: usize,
-    files: usize,
-}
-
-impl Gaps {
-    /// Adds the next older backup. Returns the reason to keep it, if there is one.
-    fn add(&mut self, backup: &Path) -> Option<Spared> {
-        if self.files == 0 {
-            return None;
-        }
-        let Some(Omissions { without_files, slots }) = omissions(backup) else {
-            return Some(Spared::Unknown);
-        };
-        let files = if without_files { SLOTS } else { slots };
-        let spared = (slots < self.messages).then_some(Spared::Messages);
-        let spared = spared.or((files < self.files).then_some(Spared::Files));
-        *self = Self { messages: self.messages.min(slots), files: self.files.min(files) };
-        spared
+/// Why a backup must stay, given what the later ones lack.
+fn reason_to_spare(backup: Omissions, later: &[Omissions]) -> Option<Spared> {
+    let mut replacements = later.iter().filter(|one| one.has_messages_of(backup)).peekable();
+    if replacements.peek().is_none() {
+        return Some(Spared::Messages);
     }
+    let has_last_files = !backup.without_files && replacements.all(|one| one.without_files);
+    has_last_files.then_some(Spared::Files)
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back, and
-/// so does a backup that has more than all later ones.
+/// so does a backup that may have more than all later ones.
 pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result<Pruned, Failure> {
     let mut backups = list(dir, |name| name.strip_prefix(prefix).and_then(time_in).is_some())?;
     backups.retain(|file| file != new);
     backups.sort();
     backups.push(new.to_owned());
-    let mut gaps = Gaps { messages: SLOTS, files: SLOTS };
+    let mut later = Vec::new();
     let mut due = Vec::new();
     let mut spared = Vec::new();
     for (age, backup) in backups.into_iter().rev().enumerate() {
-        match gaps.add(&backup) {
+        let omissions = omissions(&backup);
+        let reason = match omissions {
+            Some(omissions) => reason_to_spare(omissions, &later),
+            // An unencrypted backup without a readable header cannot be restored.
+            None if !is_encrypted(&backup) || later.contains(&Omissions::default()) => None,
+            None => Some(Spared::Unknown),
+        };
+        later.extend(omissions);
+        match reason {
             _ if age < keep => {}
             Some(reason) => spared.insert(0, (backup, reason)),
             None => due.insert(0, backup),
@@ -105,23 +98,23 @@ pub(super) fn prune(dir: &Path, prefix: &str, new: &Path, keep: usize) -> Result
     Ok(Pruned { deleted: delete(due)?, spared })
 }
 
-/// `None` if the backup is encrypted and does not say. An unreadable one lacks everything.
+fn is_encrypted(backup: &Path) -> bool {
+    backup.to_string_lossy().ends_with(ENCRYPTED)
+}
+
+/// `None` if the backup is unreadable, or is encrypted and does not say.
 fn omissions(backup: &Path) -> Option<Omissions> {
-    if backup.to_string_lossy().ends_with(ENCRYPTED) {
+    if is_encrypted(backup) {
         return Omissions::of_encrypted(backup);
     }
-    let header = || {
-        let mut reader = backup_file::open(backup, &[]).ok()?;
-        let mut start = Vec::new();
-        while reader.by_ref().take(1 << 16).read_to_end(&mut start).ok()? > 0 {
-            if let Some(header) = peek_header(&start).ok()? {
-                return Some(header);
-            }
+    let mut reader = backup_file::open(backup, &[]).ok()?;
+    let mut start = Vec::new();
+    while reader.by_ref().take(1 << 16).read_to_end(&mut start).ok()? > 0 {
+        if let Some(header) = peek_header(&start).ok()? {
+            return Some(Omissions::of(&header));
         }
-        None
-    };
-    let everything = Omissions { without_files: true, slots: SLOTS };
-    Some(header().as_ref().map_or(everything, Omissions::of))
+    }
+    None
 }
 
 /// The time in the part of a backup's name that follows the prefix.
@@ -169,9 +162,11 @@ fn delete(files: Vec<PathBuf>) -> Result<Vec<PathBuf>, Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::shards::Slots;
 
-    const FULL: Omissions = Omissions { without_files: false, slots: 0 };
-    const TEXTS: Omissions = Omissions { without_files: true, slots: 0 };
+    const FULL: Omissions =
+        Omissions { without_files: false, slots: Slots::NONE, incomplete_version: None };
+    const TEXTS: Omissions = Omissions { without_files: true, ..FULL };
 
     #[test]
     fn only_the_oldest_backups_of_the_same_cluster_are_deleted() {
@@ -235,10 +230,34 @@ mod tests {
         assert_eq!(rotate(dir.path(), 4, FULL), (vec![0, 2], vec![]));
     }
 
+    fn after_loss(version: u64) -> Omissions {
+        Omissions { slots: (0..64).collect(), incomplete_version: Some(version), ..FULL }
+    }
+
+    #[test]
+    fn the_last_backup_from_before_a_second_loss_of_the_same_slots_stays() {
+        let dir = tempfile::tempdir().unwrap();
+        for (second, version) in (0..).zip([7, 7, 9, 9]) {
+            rotate(dir.path(), second, after_loss(version));
+        }
+        assert_eq!(rotate(dir.path(), 4, after_loss(9)), (vec![2], vec![(1, Spared::Messages)]));
+        assert_eq!(rotate(dir.path(), 5, FULL), (vec![1, 3], vec![]));
+    }
+
+    #[test]
+    fn a_partial_backup_does_not_replace_one_with_other_slots() {
+        let dir = tempfile::tempdir().unwrap();
+        let lacking = |slot| Omissions { slots: Slots::from_iter([slot]), ..FULL };
+        rotate(dir.path(), 0, lacking(1));
+        rotate(dir.path(), 1, lacking(2));
+        assert_eq!(rotate(dir.path(), 2, lacking(2)), (vec![], vec![(0, Spared::Messages)]));
+        assert_eq!(rotate(dir.path(), 3, lacking(1)), (vec![0, 1], vec![]));
+    }
+
     #[test]
     fn the_last_messages_and_files_from_before_a_loss_outlast_later_backups() {
         let dir = tempfile::tempdir().unwrap();
-        let after_loss = Omissions { slots: 64, ..FULL };
+        let after_loss = after_loss(7);
         for (second, omissions) in (0..).zip([FULL, FULL, TEXTS, after_loss, after_loss]) {
             rotate(dir.path(), second, omissions);
         }
