@@ -236,4 +236,6 @@ test("an attached archive is marked by its name or content, because it may keep 
   for (const [name, content] of files) await alice.give("drop", name, content);
   const marked = async () => (await alice.texts(".attached .extra")).map((one) => /GPS/.test(one));
   await becomes(marked, [false, false, true, true, true]);
+  await alice.say("the trip");
+  await becomes(() => alice.text(".remarks"), /GPS data may remain in trip.zip, trip, trip.gz\./);
 });

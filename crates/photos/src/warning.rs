@@ -16,7 +16,7 @@ const ENDINGS: [&str; 28] = [
 ];
 
 /// The offset and the signature of the same types. Compressed data may be an archive.
-const SIGNATURES: [(usize, &[u8]); 18] = [
+const SIGNATURES: [(usize, &[u8]); 27] = [
     (0, b"PK\x03\x04"),
     (0, b"7z\xbc\xaf\x27\x1c"),
     (0, b"Rar!\x1a\x07"),
@@ -35,10 +35,20 @@ const SIGNATURES: [(usize, &[u8]); 18] = [
     (0, b"\0\0\0\x08wide"),
     (4, b"moov"),
     (4, b"mdat"),
+    (0, b"PK\x07\x08"),
+    (1, b"\x2a\x4d\x18"),
+    (0, b"\x04\x22\x4d\x18"),
+    (0, b"\x02\x21\x4c\x18"),
+    (0, b"\x5d\0\0"),
+    (0, b"LZIP\x01"),
+    (0, b"\x1f\x9d"),
+    (0, b"\0\0\0\x0cjP  "),
+    (0, b"8BPS\0"),
 ];
 
-/// Photos, whose location is not removed if they are compressed.
-const PHOTOS: [(usize, &[u8]); 6] = [
+/// What needs a warning only inside gzip: photos, whose location then stays, and gzip itself.
+const IN_GZIP: [(usize, &[u8]); 7] = [
+    (0, b"\x1f\x8b\x08"),
     (0, b"\xff\xd8\xff"),
     (0, b"\x89PNG"),
     (0, b"II*\0"),
@@ -61,9 +71,9 @@ pub fn location_warning(name: &str, beginning: &[u8]) -> Option<String> {
     // This fails at the end of `beginning`, or at once if it is not gzip.
     drop(GzDecoder::new(beginning).take(SNIFFED_BYTES as u64).read_to_end(&mut unpacked));
     let may_keep = ENDINGS.iter().any(|ending| lowercase.ends_with(ending))
-        || is_archive_or_video(beginning)
-        || is_archive_or_video(&unpacked)
-        || PHOTOS.iter().any(|(at, signature)| has_at(&unpacked, *at, signature));
+        || is_keeping_type(beginning)
+        || is_keeping_type(&unpacked)
+        || IN_GZIP.iter().any(|(at, signature)| has_at(&unpacked, *at, signature));
     may_keep.then(|| format!("GPS data may remain in {name}: delete the message if that matters"))
 }
 
@@ -81,12 +91,13 @@ fn is_tar(bytes: &[u8]) -> bool {
     stated == Ok(header.into_iter().map(u32::from).sum())
 }
 
-fn is_archive_or_video(bytes: &[u8]) -> bool {
+fn is_keeping_type(bytes: &[u8]) -> bool {
     let has = |at: usize, part: &[u8]| has_at(bytes, at, part);
     // Each packet of an MPEG transport stream starts with this byte.
     let has_packets = |first: usize, size: usize| (0..5).all(|n| has(first + n * size, b"\x47"));
     SIGNATURES.iter().any(|(at, signature)| has(*at, signature))
         || is_tar(bytes)
+        || has(0, b"GIF8") && (0..bytes.len()).any(|at| has(at, b"XMP DataXMP"))
         || has(4, b"ftyp") && !PHOTO_BRANDS.iter().any(|brand| has(8, brand))
         || (has_packets(0, 188) || has_packets(4, 192)) && bytes.contains(&0)
 }

@@ -4,10 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import {
-  contentMayKeepLocation,
-  nameMayKeepLocation,
-} from "../../../assets/web/app/files/location-warning.js";
+import { mayKeepLocation } from "../../../assets/web/app/files/location-warning.js";
 import { withoutPosition } from "../../../assets/web/app/files/position.js";
 
 const shared = JSON.parse(readFileSync(new URL("../../shared/media.json", import.meta.url)));
@@ -29,14 +26,16 @@ for (const [name, parts] of shared.cases) {
   });
 }
 
-test("senders are warned of files that may keep a location", () => {
-  assert.deepEqual(shared.may_keep_location.filter(nameMayKeepLocation), shared.may_keep_location);
-  assert.deepEqual(shared.no_warning.filter(nameMayKeepLocation), []);
+test("senders are warned of files that may keep a location", async () => {
+  for (const name of [...shared.may_keep_location, ...shared.no_warning]) {
+    const isWarned = await mayKeepLocation(new File([], name));
+    assert.equal(isWarned, shared.may_keep_location.includes(name), name);
+  }
 });
 
 for (const [name, warned, parts] of shared.contents) {
   test(`the content counts if the name says nothing: ${name}`, async () => {
-    const isWarned = (content) => contentMayKeepLocation(new Blob([content]));
+    const isWarned = (content) => mayKeepLocation(new File([content], "unnamed"));
     const content = file(parts, 0);
     assert.equal(await isWarned(content), warned === "always");
     for (const level of [0, 9])

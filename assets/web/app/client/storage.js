@@ -60,7 +60,7 @@ import { transact } from "./database.js";
  * @property {"clipboard" | "dropped" | "chosen" | "text"} source
  * @property {Attachment} [file] Missing until it is read.
  * @property {string} [problem]
- * @property {boolean} [mayKeepLocation] Its content is of a type that may keep GPS data.
+ * @property {boolean} [mayKeepLocation] GPS data may remain in it.
  */
 /**
  * @typedef {object} Draft Version 0.3.0 stored only text and subject.

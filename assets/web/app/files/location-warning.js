@@ -33,13 +33,23 @@ const SIGNATURES = [
   [0, "\0\0\0\x08wide"],
   [4, "moov"],
   [4, "mdat"],
+  [0, "PK\x07\x08"],
+  [1, "\x2a\x4d\x18"],
+  [0, "\x04\x22\x4d\x18"],
+  [0, "\x02\x21\x4c\x18"],
+  [0, "\x5d\0\0"],
+  [0, "LZIP\x01"],
+  [0, "\x1f\x9d"],
+  [0, "\0\0\0\x0cjP  "],
+  [0, "8BPS\0"],
 ];
 /** Any brand but those of HEIC, AVIF and CR3 photos may be an MP4 video. */
 const VIDEO_BRAND = /^.{4}ftyp(?!hei|mif|avif|crx )/s;
 /** Each packet of an MPEG transport stream starts with this letter. */
 const PACKETS = /^((G.{187}){4}|.{4}(G.{191}){4})G/s;
-/** Photos, whose location is not removed if they are compressed. */
-const PHOTO = /^(\xff\xd8\xff|\x89PNG|II\*\0|MM\0\*|.{8}WEBPVP8|.{4}ftyp)/s;
+/** What needs a warning only inside gzip: photos, whose location then stays, and gzip itself. */
+// eslint-disable-next-line no-control-regex -- The formats are binary.
+const IN_GZIP = /^(\x1f\x8b\x08|\xff\xd8\xff|\x89PNG|II\*\0|MM\0\*|.{8}WEBPVP8|.{4}ftyp)/s;
 
 /** One character for each of the first bytes. @param {Bytes} bytes */
 const startOf = (bytes) => String.fromCharCode(...bytes.subarray(0, SNIFFED_BYTES));
@@ -54,9 +64,10 @@ function isTar(start) {
 }
 
 /** @param {string} start */
-const isArchiveOrVideo = (start) =>
+const isKeepingType = (start) =>
   SIGNATURES.some(([at, signature]) => start.startsWith(signature, at)) ||
   isTar(start) ||
+  (start.startsWith("GIF8") && start.includes("XMP DataXMP")) ||
   VIDEO_BRAND.test(start) ||
   (PACKETS.test(start) && start.includes("\0"));
 
@@ -73,16 +84,16 @@ async function unpackedStart(beginning) {
   return unpacked ? startOf(unpacked) : "";
 }
 
-/** @param {string} name */
-export const nameMayKeepLocation = (name) => ENDING.test(name);
-
 /**
- * Reads only the beginning, so that the warning appears before a large file is read.
- * @param {Blob} file
+ * Reads only the beginning, so that the warning appears before a large file is read. A file that
+ * cannot be read gets no warning, because it cannot be sent either.
+ * @param {File} file
  */
-export async function contentMayKeepLocation(file) {
-  const beginning = new Uint8Array(await file.slice(0, SNIFFED_BYTES).arrayBuffer());
-  if (isArchiveOrVideo(startOf(beginning))) return true;
+export async function mayKeepLocation(file) {
+  if (ENDING.test(file.name)) return true;
+  const read = file.slice(0, SNIFFED_BYTES).arrayBuffer();
+  const beginning = new Uint8Array(await read.catch(() => new ArrayBuffer(0)));
+  if (isKeepingType(startOf(beginning))) return true;
   const unpacked = await unpackedStart(beginning);
-  return isArchiveOrVideo(unpacked) || PHOTO.test(unpacked);
+  return isKeepingType(unpacked) || IN_GZIP.test(unpacked);
 }

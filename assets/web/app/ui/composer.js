@@ -1,7 +1,7 @@
 // The input of one conversation: it shows the draft, and turns keys, pastes and files into changes.
 
 import { LIMITS } from "../generated.js";
-import { contentMayKeepLocation } from "../files/location-warning.js";
+import { mayKeepLocation } from "../files/location-warning.js";
 import { prepare } from "../files/transfer.js";
 import { mayWrite } from "../model/member-rights.js";
 import { emojiPart } from "../parts.js";
@@ -150,7 +150,7 @@ export class Composer {
     if (isEdit) return warn("An edit cannot add a file. Finish it first.");
     if (attached.length + files.length > LIMITS.uploads)
       return warn(`Send at most ${LIMITS.uploads} files at a time.`);
-    for (const file of files) void this.#attachOne(file, source);
+    for (const file of files) this.#attachOne(file, source);
     this.input.focus();
   }
 
@@ -158,13 +158,14 @@ export class Composer {
    * @param {File} file
    * @param {Attached["source"]} source
    */
-  async #attachOne(file, source) {
+  #attachOne(file, source) {
     const drafts = this.#drafts;
     const attached = { name: safeName(file.name), size: file.size, source };
-    // `prepare` reports a file that cannot be read.
-    const mayKeepLocation = contentMayKeepLocation(file).catch(() => false);
-    drafts.attach(attached, prepare(file));
-    if (await mayKeepLocation) drafts.warnOfLocation(attached);
+    const prepared = mayKeepLocation(file).then((mayKeep) => {
+      if (mayKeep) drafts.warnOfLocation(attached);
+      return prepare(file);
+    });
+    drafts.attach(attached, prepared);
   }
 
   /**

@@ -2,7 +2,6 @@
 
 import { readContent } from "../../client/contents.js";
 import { commandIn, usage } from "../../commands/parse.js";
-import { nameMayKeepLocation } from "../../files/location-warning.js";
 import { problemOf } from "../../model/draft.js";
 import { rarePart } from "../../parts.js";
 import { sizeInWords } from "../../text/file-line.js";
@@ -148,7 +147,7 @@ export class Extras {
     const remove = () =>
       drafts.change({ attached: drafts.current.attached.filter((one) => one !== attached) });
     const row = this.#row(attached);
-    const mayHaveGps = !problem && (attached.mayKeepLocation || nameMayKeepLocation(name));
+    const mayHaveGps = !problem && Boolean(attached.mayKeepLocation);
     const props = { shown, name, details, mayHaveGps, remove };
     render(row, props, ({ shown, name, details, mayHaveGps, remove }) => [
       shown,

@@ -197,10 +197,16 @@ export class Submitter {
     const bodies = draft.bodies(text, to === this.#here ? this.#thread?.root : undefined);
     bodies[0].refersTo ??= rarePart.exports?.targetOfText(chat, to, this.#shown, text);
     if (mustPage) Object.assign(bodies[0], { mustPage });
+    const located = draft.attached.filter((one) => one.mayKeepLocation).map(({ name }) => name);
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
       if (chat.open === this.#here) this.onSent();
       void this.#remarksIn(to).checkMentions(text);
+      // A quick sender has not seen the warning on the file's card.
+      if (located.length > 0) {
+        const warning = `GPS data may remain in ${located.join(", ")}. Delete what you sent if that matters.`;
+        this.#remarksIn(to).add("untold", warning);
+      }
       if (isUrgent && chat.model?.features && !chat.model.supports(Feature.PUSH))
         this.#remarksIn(to).add("untold", "This will not repeat: that needs newer servers.");
     } else {
