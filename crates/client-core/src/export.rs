@@ -33,6 +33,7 @@ const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
 const LOOK_BACK_MESSAGES: u64 = 256;
 const NO_MAJORITY: &str =
     "The cluster had no majority. This is what one server had, which may be behind.";
+const LOST: &str = "Some messages were lost with all their copies.";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportRequest {
@@ -50,7 +51,7 @@ pub struct ExportRequest {
 pub struct Exported {
     pub messages: u64,
     pub events: u64,
-    /// The markers for messages that the cluster has lost.
+    /// The messages that the cluster has lost, and that may be from the requested time.
     pub lost: u64,
     /// Servers that do not answer. Events that only they know are missing.
     pub silent: Vec<String>,
@@ -112,11 +113,20 @@ async fn write_timeline(
     let mut next = first(client, request).await?.max(visible_from);
     let mut has_begun = false;
     let mut is_over = false;
+    let mut has_passed_end = false;
     while !is_over {
         let page = client
             .history(id, SeqRange::new(next, next + limits::FETCH_MESSAGES - 1), false)
             .await?;
-        let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= request.to_ms;
+        // A lost message has the time of a later one, so it may be from before the end.
+        let has_own_time = |run: &Run| !run.is_placeholder() && !run.is_lost();
+        let is_late = |run: &Run| is_ordered && has_own_time(run) && run.at_ms >= request.to_ms;
+        for run in &page {
+            has_passed_end |= is_late(run);
+            if run.is_lost() && run.at_ms >= request.from_ms && !has_passed_end {
+                exported.lost += run.count();
+            }
+        }
         is_over = page.last().is_none_or(is_late);
         next = page.last().map_or(next, |last| last.last_seq() + 1);
         let runs = page.iter().filter(|run| !run.is_placeholder());
@@ -141,7 +151,6 @@ async fn write_timeline(
             out.write_all(transcript.run(run, author).as_bytes())?;
             let changes = run.bodies.iter().filter(|body| body.is_change()).count() as u64;
             exported.messages += run.count() - changes;
-            exported.lost += if run.is_lost() { run.count() } else { 0 };
         }
     }
     if has_begun {
@@ -152,6 +161,9 @@ async fn write_timeline(
     }
     out.write_all(transcript.finish().as_bytes())?;
     out.write_all(transcript.missing_topic(&topic).as_bytes())?;
+    if exported.lost > 0 && request.format == ExportFormat::Markdown {
+        write!(out, "\n{}", transcript.caveat(LOST))?;
+    }
     out.flush()?;
     Ok(Exported { missing_files: files.missing, ..exported })
 }

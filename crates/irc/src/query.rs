@@ -25,7 +25,9 @@ pub struct QueryResult {
     pub seqs: Vec<(ConversationId, Seq)>,
     /// In order of seq, one for each message.
     pub runs: Vec<Run>,
-    /// Some or all are missing, because the servers that hold them do not answer.
+    /// The conversations that `seqs` lacks, because the servers that hold them do not answer.
+    pub unavailable: Vec<ConversationId>,
+    /// The whole query has failed, because the servers that hold its messages do not answer.
     pub is_unavailable: bool,
 }
 

@@ -113,9 +113,10 @@ async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<C
     }
     if let count @ 1.. = exported.lost {
         let messages = if count == 1 { "message is" } else { "messages are" };
+        let caveat = if args.until.is_some() { ", which may be after --until" } else { "" };
         warn(&format!(
             "{count} {messages} lost, not deleted: markers from (lost) replace them, with the time \
-             of a later message"
+             of a later message{caveat}"
         ));
     }
     let is_complete = exported.silent.is_empty() && exported.missing_files.is_empty();

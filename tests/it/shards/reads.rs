@@ -14,6 +14,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::shards::RANGE_MESSAGES;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Reply, Request, Search, SendRun};
 use std::net::SocketAddr;
 
@@ -303,6 +304,12 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);
     assert!(exported.contains("afterwards") && exported.contains("lost"), "{exported}");
     assert!(exported.contains("603 messages are lost"), "{exported}");
+    // The markers of the last 600 have the time of the message after them.
+    let until = rfc3339(runs.last().unwrap().at_ms);
+    let early = cluster.person("alice").known().command("export", &[&name, "--until", &until]);
+    let (timeline, warnings) = texts(&early);
+    assert!(!timeline.contains("afterwards") && timeline.contains("were lost"), "{timeline}");
+    assert!(warnings.contains("603 messages are lost"), "{warnings}");
     assert!(ends(&cluster.rustchat(&["user", "export", "alice"]), 0).contains("history was lost"));
     let deleted = cluster.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
     assert!(ends(&deleted, 0).contains("lost messages were not deleted"));
@@ -365,10 +372,32 @@ fn a_script_is_told_which_room_waits_for_a_holder() {
     let cursor = Cursor { cluster: alice.challenge.0, generation: 1, positions: Vec::new() };
     alice.send(&Request::Resume { cursor, have: vec![(room, Seq(1))] });
     let warning = next_warning(&mut alice);
-    assert!(
-        warning.contains(&format!("messages in {name} are delayed from seq 2 on")),
-        "{warning}"
-    );
+    assert!(warning.contains(&format!("messages in {name} are delayed")), "{warning}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_irc_client_is_told_what_cannot_be_replayed_and_gets_it_at_a_later_login() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let address = restart_with_irc(&mut cluster);
+    let mut history = History::fill(&cluster, 16, 2);
+    let (room, name) = room_at(&cluster, &history, 1);
+    let log_in = || Irc::log_in(address, "alice", PASSWORD, "server-time");
+    let mut irc = log_in();
+    irc.ask("PING here", "PONG");
+    irc.ask("QUIT", "ERROR");
+    history.send(&cluster, 2, &[(Target::Conversation(room), Body::text("missed"))]);
+    cluster.same_state();
+    restart_with_irc(&mut cluster);
+    cluster.kill(1);
+    cluster.leader();
+
+    let mut irc = log_in();
+    irc.expect(&format!("NOTICE {name} :The replay of messages in {name} may be incomplete"));
+    irc.ask(&format!("PRIVMSG {name} :here\nQUIT"), "ERROR");
+    cluster.node(1).start(&[]);
+    cluster.settled();
+    log_in().expect(&format!("PRIVMSG {name} :missed"));
 }
 
 #[test]

@@ -151,7 +151,7 @@ impl Transcript {
         format!("\nTopic: {}\n", markdown::inline(&printable(topic)))
     }
 
-    /// A paragraph below the heading that says why entries may be missing. JSON has none.
+    /// A paragraph that says why entries may be missing. JSON has none.
     pub fn caveat(&self, text: &str) -> String {
         match self.format {
             ExportFormat::Markdown => format!("**{}**\n\n", escaped(text)),

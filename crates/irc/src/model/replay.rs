@@ -13,7 +13,9 @@ pub(crate) struct Replay {
     pub limit: Option<u64>,
     /// What this login's replay has left out.
     pub omitted: BTreeMap<ConversationId, SeqRange>,
-    /// The client has been told of `omitted`.
+    /// Conversations in which the client's position is unknown, because their replicas are down.
+    pub unavailable: Vec<ConversationId>,
+    /// The client has been told of `omitted` and `unavailable`.
     pub is_reported: bool,
 }
 

@@ -10,6 +10,16 @@ use rustchat_chat::state::State;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
+/// The conversation that a notice is about.
+struct Subject<'a> {
+    /// The channel or nick to which the notice is sent.
+    target: &'a str,
+    /// As in `in #ops` or `with bob`.
+    place: String,
+    /// The argument of `rustchat export`.
+    export: String,
+}
+
 impl Translator {
     pub(super) fn set_replay_limit(&mut self, option: Option<&str>) {
         self.replay.limit = option.and_then(|limit| limit.parse().ok());
@@ -48,6 +58,11 @@ impl Translator {
         if std::mem::replace(&mut self.replay.is_reported, true) {
             return;
         }
+        for id in self.replay.unavailable.iter().rev() {
+            if let Some(notice) = self.outage_notice(state, *id) {
+                self.updates.push_front(Update::Line(notice));
+            }
+        }
         for (id, seqs) in self.replay.omitted.clone().into_iter().rev() {
             let awaited = state.urgent_in(self.user, id).into_iter().filter(|urgent| {
                 let own = urgent.recipient(self.user);
@@ -71,20 +86,34 @@ impl Translator {
         unread.into_iter().flatten().filter(|seq| omitted.contains(*seq)).collect()
     }
 
-    fn omission_notice(&self, state: &State, id: ConversationId, seqs: SeqRange) -> Option<Line> {
-        let (target, place, export) = match state.room(id) {
+    fn notice_subject<'a>(&'a self, state: &'a State, id: ConversationId) -> Option<Subject<'a>> {
+        Some(match state.room(id) {
             Some(room) => {
                 let (channel, _) = self.shown(id)?;
                 let name = format!("'#{}'", room.row.name.as_ref()?.as_str());
-                (channel, format!("in {}", names::channel(room)), name)
+                let place = format!("in {}", names::channel(room));
+                Subject { target: channel, place, export: name }
             }
             None => {
                 let members = &state.conversation(id)?.row.members;
                 let other = members.iter().find(|it| **it != self.user).unwrap_or(&self.user);
                 let place = format!("with {}", self.nick_of(state, *other));
-                (self.nick.as_str(), place, state.name_of(*other))
+                Subject { target: &self.nick, place, export: state.name_of(*other) }
             }
-        };
+        })
+    }
+
+    fn outage_notice(&self, state: &State, id: ConversationId) -> Option<Line> {
+        let Subject { target, place, .. } = self.notice_subject(state, id)?;
+        let text = format!(
+            "The replay of messages {place} may be incomplete, because the servers that store them \
+             do not answer. Reconnect when they are back to get the rest: see `rustchat status`"
+        );
+        Some(Line::new(&self.server, "NOTICE").param(target).text(&text))
+    }
+
+    fn omission_notice(&self, state: &State, id: ConversationId, seqs: SeqRange) -> Option<Line> {
+        let Subject { target, place, export } = self.notice_subject(state, id)?;
         let count = seqs.to.next().since(seqs.from);
         // Clients highlight a line that has the nick.
         let mentions = match self.omitted_mentions(state, id).len() {

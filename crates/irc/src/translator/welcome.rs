@@ -83,7 +83,8 @@ impl Translator {
                     }
                 }
                 // The position stays, so that the next login replays what this one cannot.
-                self.keepalive.confirms = !answer.is_unavailable;
+                self.keepalive.confirms = answer.unavailable.is_empty();
+                self.replay.unavailable = answer.unavailable;
                 Some(answer.seqs)
             }
             None => {

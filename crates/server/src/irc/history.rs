@@ -49,7 +49,7 @@ async fn read(
             for (id, joined) in conversations(state, user) {
                 match readable(id).last_where(|_, index| index <= position).await {
                     // The client gets what its user has not read, once a holder is back.
-                    Err(HistoryError::NoHolder) => answer.is_unavailable = true,
+                    Err(HistoryError::NoHolder) => answer.unavailable.push(id),
                     seq => answer.seqs.push((id, seq?.max(joined))),
                 }
             }

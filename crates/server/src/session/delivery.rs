@@ -493,16 +493,15 @@ impl Delivery {
         self.unwritten.clear();
     }
 
-    /// Sets a conversation aside, because no server that holds its next page answers. Returns the
-    /// first seq of that page if the client is to be warned now. An interactive client is not,
-    /// since it skips to new messages and shows the gap.
-    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) -> Option<Seq> {
-        let request = self.end_read()?;
-        let position = self.positions.get_mut(&conversation)?;
+    /// Sets a conversation aside, because no server that holds its next page answers. Returns
+    /// whether the client is to be warned now. An interactive client is not, since it skips to new
+    /// messages and shows the gap.
+    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) -> bool {
+        let position = self.end_read().and_then(|_| self.positions.get_mut(&conversation));
+        let Some(position) = position else { return false };
         position.failed_reads = position.failed_reads.saturating_add(1);
         self.unreachable.insert(conversation);
-        let is_due = position.failed_reads == READS_BEFORE_WARNING && !self.is_newest_first;
-        is_due.then_some(request.from)
+        position.failed_reads == READS_BEFORE_WARNING && !self.is_newest_first
     }
 
     /// Allows another attempt for the conversations that were set aside.

@@ -401,8 +401,8 @@ impl Session {
             }
             Err(Failure::NoHolder) => {
                 live.ask_holders_again.get_or_insert(now + HOLDER_RETRY);
-                if let Some(from) = live.delivery.on_unreachable(conversation) {
-                    self.warn_of_stalled_delivery(conversation, from);
+                if live.delivery.on_unreachable(conversation) {
+                    self.warn_of_stalled_delivery(conversation);
                 }
             }
             Err(_) => self.close_with("this server cannot read its store now"),

@@ -5,7 +5,7 @@ use super::futile::Change;
 use crate::federation::remnants::Remnant;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{BodyKind, MentionOutcome, Unnotified};
 use rustchat_chat::name::UserName;
@@ -91,12 +91,12 @@ impl Session {
     }
 
     /// Tells a client that receives messages in order why it gets none in this conversation.
-    pub(super) fn warn_of_stalled_delivery(&mut self, conversation: ConversationId, from: Seq) {
+    pub(super) fn warn_of_stalled_delivery(&mut self, conversation: ConversationId) {
         if self.knows(ClientFeatures::WARNINGS) {
             let place = self.place(conversation);
             let text = format!(
-                "messages in {place} are delayed from seq {from} on, including new and urgent ones, \
-                 until a server that stores them answers: see `rustchat status`"
+                "messages in {place} are delayed, including new and urgent ones, until a server \
+                 that stores them answers: see `rustchat status`"
             );
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
