@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { text } from "node:stream/consumers";
+import { reserveSubnet } from "./subnet.js";
 import { serveTree } from "./tree-server.js";
 import { eventually } from "./wait.js";
 
@@ -27,7 +27,7 @@ export const passwordOf = (name) => `the password of ${name}`;
 
 export class Cluster {
   dir = fs.mkdtempSync(path.join(os.tmpdir(), "rustchat-web-"));
-  #subnet = `127.${randomInt(200, 255)}.${randomInt(256)}`;
+  #subnet = reserveSubnet();
   #processes = new Map();
   #treeServers = new Map();
   #inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("RUSTCHAT"));

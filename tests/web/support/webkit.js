@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
+import { reserveSubnet } from "./subnet.js";
 import { DEADLINE_MS, eventually } from "./wait.js";
 import { WebKitPage } from "./webkit-page.js";
 
@@ -60,7 +60,7 @@ export class WebKit {
     const [number] = await once(display, "line", { signal: AbortSignal.timeout(DEADLINE_MS) });
     this.#environment.DISPLAY = `:${number}`;
 
-    const host = `127.199.${randomInt(256)}.${randomInt(1, 255)}`;
+    const host = `${reserveSubnet()}.1`;
     this.#url = `http://${host}:${DRIVER_PORT}`;
     const driver = this.#spawn("WebKitWebDriver", [`--host=${host}`, `--port=${DRIVER_PORT}`]);
     driver.on("line", (line) => {
