@@ -71,8 +71,8 @@ pub fn location_warning(name: &str, beginning: &[u8]) -> Option<String> {
     // This fails at the end of `beginning`, or at once if it is not gzip.
     drop(GzDecoder::new(beginning).take(SNIFFED_BYTES as u64).read_to_end(&mut unpacked));
     let may_keep = ENDINGS.iter().any(|ending| lowercase.ends_with(ending))
-        || is_keeping_type(beginning)
-        || is_keeping_type(&unpacked)
+        || type_may_keep_location(beginning)
+        || type_may_keep_location(&unpacked)
         || IN_GZIP.iter().any(|(at, signature)| has_at(&unpacked, *at, signature));
     may_keep.then(|| format!("GPS data may remain in {name}: delete the message if that matters"))
 }
@@ -91,7 +91,7 @@ fn is_tar(bytes: &[u8]) -> bool {
     stated == Ok(header.into_iter().map(u32::from).sum())
 }
 
-fn is_keeping_type(bytes: &[u8]) -> bool {
+fn type_may_keep_location(bytes: &[u8]) -> bool {
     let has = |at: usize, part: &[u8]| has_at(bytes, at, part);
     // Each packet of an MPEG transport stream starts with this byte.
     let has_packets = |first: usize, size: usize| (0..5).all(|n| has(first + n * size, b"\x47"));

@@ -64,7 +64,7 @@ function isTar(start) {
 }
 
 /** @param {string} start */
-const isKeepingType = (start) =>
+const typeMayKeepLocation = (start) =>
   SIGNATURES.some(([at, signature]) => start.startsWith(signature, at)) ||
   isTar(start) ||
   (start.startsWith("GIF8") && start.includes("XMP DataXMP")) ||
@@ -93,7 +93,7 @@ export async function mayKeepLocation(file) {
   if (ENDING.test(file.name)) return true;
   const read = file.slice(0, SNIFFED_BYTES).arrayBuffer();
   const beginning = new Uint8Array(await read.catch(() => new ArrayBuffer(0)));
-  if (isKeepingType(startOf(beginning))) return true;
+  if (typeMayKeepLocation(startOf(beginning))) return true;
   const unpacked = await unpackedStart(beginning);
-  return isKeepingType(unpacked) || IN_GZIP.test(unpacked);
+  return typeMayKeepLocation(unpacked) || IN_GZIP.test(unpacked);
 }
