@@ -117,6 +117,8 @@ mod tests {
                 flush(&chunks).unwrap();
             }
         }
+        // Four new tables make `fjall` start a compaction of its own, which must not overlap ours.
+        chunks.major_compact().unwrap();
         assert!(
             !is_due(&chunks, 0, 0) && !is_due(&chunks, 1, 9 * FILE) && is_due(&chunks, 2, 9 * FILE)
         );
