@@ -46,7 +46,7 @@ const SIGNATURES: [(usize, &[u8]); 27] = [
     (0, b"8BPS\0"),
 ];
 
-/// What needs a warning only inside gzip: photos, whose location then stays, and gzip itself.
+/// Signatures of photos and gzip. Inside a gzip file, these formats may keep their GPS data.
 const IN_GZIP: [(usize, &[u8]); 7] = [
     (0, b"\x1f\x8b\x08"),
     (0, b"\xff\xd8\xff"),

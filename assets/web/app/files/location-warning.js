@@ -47,7 +47,7 @@ const SIGNATURES = [
 const VIDEO_BRAND = /^.{4}ftyp(?!hei|mif|avif|crx )/s;
 /** Each packet of an MPEG transport stream starts with this letter. */
 const PACKETS = /^((G.{187}){4}|.{4}(G.{191}){4})G/s;
-/** What needs a warning only inside gzip: photos, whose location then stays, and gzip itself. */
+/** Signatures of photos and gzip. Inside a gzip file, these formats may keep their GPS data. */
 // eslint-disable-next-line no-control-regex -- The formats are binary.
 const IN_GZIP = /^(\x1f\x8b\x08|\xff\xd8\xff|\x89PNG|II\*\0|MM\0\*|.{8}WEBPVP8|.{4}ftyp)/s;
 
