@@ -134,18 +134,20 @@ fn a_first_login_names_the_mention_that_it_leaves_out_and_a_post_keeps_it_unread
     let bob = cluster.person("bob");
     bob.send("#ops", &backlog);
     bob.send("alice", &["hi"]);
-    let log_in = |device: &str| {
-        let token = add_token(&alice, &[device]);
-        let mut irc = Irc::log_in(address(&cluster, 1), "alice", &token, "draft/read-marker");
+    let [phone, laptop] = ["phone", "laptop"].map(|device| add_token(&alice, &[device]));
+    let log_in = |token: &str| {
+        let mut irc = Irc::log_in(address(&cluster, 1), "alice", token, "draft/read-marker");
         let notice = irc.expect("NOTICE #ops :Older");
         assert!(notice.contains("mentions of alice among them: 1."), "{notice}");
         irc
     };
-    let mut phone = log_in("phone");
+    // The client confirms nothing on this connection, so the next one is told again.
+    drop(log_in(&phone));
+    let mut phone = log_in(&phone);
     phone.send("PRIVMSG #ops :back now\nPRIVMSG bob :hello");
     // Markers are applied in order, so this one shows that the room's has moved as far as it will.
     phone.expect("MARKREAD bob timestamp=2");
-    log_in("laptop");
+    log_in(&laptop);
 }
 
 #[test]
@@ -438,6 +440,43 @@ fn a_device_gets_what_it_has_not_confirmed() {
     assert_eq!(privmsg_texts(&relay.until(":answered")), ["answered"]);
     let mut irc = Irc::log_in(at, "alice", &laptop, "");
     assert_eq!(privmsg_texts(&irc.until(":answered")), ["missed", "answered"]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_backlog_of_a_first_login_is_replayed_until_the_client_confirms_it() {
+    let (cluster, alice) = start(1);
+    let laptop = add_token(&alice, &["laptop"]);
+    let bob = cluster.person("bob");
+    bob.send("#ops", &["in the room"]);
+    bob.send("alice", &["direct"]);
+    let log_in = || Irc::log_in(address(&cluster, 1), "alice", &laptop, "");
+    // The connection breaks before the client has read its backlog.
+    log_in().expect(" 376 ");
+    // This marks the room as read.
+    alice.send("#ops", &["from elsewhere"]);
+
+    let mut irc = log_in();
+    let lines = irc.until("PING ");
+    let mut replayed = privmsg_texts(&lines);
+    replayed.sort_unstable();
+    assert_eq!(replayed, ["direct", "from elsewhere", "in the room"]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_confirmed_backlog_of_a_first_login_is_not_repeated() {
+    let (cluster, alice) = start(1);
+    let laptop = add_token(&alice, &["laptop"]);
+    let bob = cluster.person("bob");
+    bob.send("alice", &["confirmed"]);
+    let log_in = || Irc::log_in(address(&cluster, 1), "alice", &laptop, "");
+    let mut irc = log_in();
+    assert_eq!(privmsg_texts(&irc.until("PING ")), ["confirmed"]);
+    irc.send("QUIT");
+    irc.ends("");
+    bob.send("alice", &["missed"]);
+    assert_eq!(privmsg_texts(&log_in().until(":missed")), ["missed"]);
 }
 
 #[test]

@@ -11,6 +11,8 @@ const OPTION: &str = "/replay=";
 pub(crate) struct Replay {
     /// The most messages that the client wants replayed in each conversation.
     pub limit: Option<u64>,
+    /// The device has no replay position yet.
+    pub is_first_login: bool,
     /// What this login's replay has left out.
     pub omitted: BTreeMap<ConversationId, SeqRange>,
     /// Conversations in which the client's position is unknown, because their replicas are down.

@@ -1,12 +1,13 @@
 //! Limits the replay of missed messages, and tells the client what was left out.
 
-use super::Translator;
+use super::{Action, Translator, View};
 use crate::line::Line;
 use crate::model::update::Update;
 use crate::names;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::state::State;
+use rustchat_chat::users::irc::ReplayGap;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
@@ -50,6 +51,28 @@ impl Translator {
                 self.replay.omitted.insert(id, omitted);
             }
         }
+    }
+
+    /// Gives a new device a replay position, so that it gets all later messages even if its user
+    /// reads them elsewhere. Its backlog is recorded as gaps, because the client has yet to confirm it.
+    pub(super) fn record_first_position(&mut self, view: View<'_>) {
+        // A gap cannot describe a shortened backlog. Without a position, the next login repeats
+        // that backlog and its notices.
+        if !self.replay.is_first_login || !self.replay.omitted.is_empty() {
+            return;
+        }
+        let state = view.state;
+        let gaps: Vec<_> = state
+            .listed_after(self.user, Bound::Unbounded)
+            .filter_map(|listed| {
+                let markers = state.markers(self.user, listed.id())?;
+                let gap = ReplayGap { conversation: listed.id(), first: markers.read.next() };
+                (markers.read < markers.last).then_some(gap)
+            })
+            .collect();
+        // Only a higher index clears gaps, and the client may confirm the current one.
+        let index = if gaps.is_empty() { view.applied } else { view.applied.saturating_sub(1) };
+        self.actions.push(Action::Replayed(self.device, index, gaps));
     }
 
     /// Queues the notices about what was left out, ahead of the replay. An urgent message that still

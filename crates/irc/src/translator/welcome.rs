@@ -3,7 +3,7 @@
 use super::history::HISTORY_LIMIT;
 use super::info::VERSION;
 use super::monitor::MONITOR_LIMIT;
-use super::{Action, Translator, View};
+use super::{Translator, View};
 use crate::capabilities::Cap;
 use crate::names::NICK_BYTES;
 use crate::numeric::*;
@@ -43,6 +43,7 @@ impl Translator {
         let cursor = Cursor { cluster, generation, positions: Vec::new() };
         let mut have = received.into_iter().collect();
         self.limit_replay(view.state, &mut have);
+        self.record_first_position(view);
         self.send(Request::Resume { cursor, have: have.into_iter().collect() });
         self.subscribe();
     }
@@ -88,8 +89,8 @@ impl Translator {
                 Some(answer.seqs)
             }
             None => {
-                // A new device gets what its user has not read, and everything from now on.
-                self.actions.push(Action::Replayed(self.device, view.applied, Vec::new()));
+                // A new device gets what its user has not read.
+                self.replay.is_first_login = true;
                 Some(Vec::new())
             }
         }
