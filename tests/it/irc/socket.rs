@@ -81,6 +81,11 @@ impl Irc {
         first.contains(" 001 ") || (first.contains(" CAP ") && self.is_welcomed())
     }
 
+    /// Waits until the server has closed the connection, and answers no ping meanwhile.
+    pub(crate) fn wait_for_close(mut self) {
+        std::io::copy(&mut self.0, &mut std::io::sink()).unwrap();
+    }
+
     /// Expects `ERROR` with this text, and then the end.
     #[track_caller]
     pub(crate) fn ends(mut self, why: &str) {

@@ -1,6 +1,6 @@
 //! Tests threads, delayed messages and invitations over IRC.
 
-use super::socket::{Irc, tag};
+use super::socket::{Irc, privmsg_texts, tag};
 use super::{MODERN, address, up};
 use crate::catching_up::Device;
 use crate::harness::{Cluster, Stores};
@@ -53,6 +53,41 @@ fn an_invitee_is_paged_and_gets_the_briefing_when_they_join() {
     eve.send("JOIN #war");
     let lines = eve.until("@eve db2 is down").concat();
     assert!(lines.contains("the briefing") && !lines.contains("an old secret"), "{lines}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_briefing_is_replayed_until_the_invitee_has_confirmed_it() {
+    let cluster = start();
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
+    bob.ask("JOIN #war\nMODE #war +i\nINVITE eve #war\nPRIVMSG #war :the briefing", "the briefing");
+    bob.send("PRIVMSG eve :confirmed");
+    eve.expect(":confirmed");
+    eve.expect("PING ");
+    eve.ask("JOIN #war", " JOIN #war");
+    for expected in [&["the briefing", "later"][..], &["later"]] {
+        eve.send("QUIT");
+        eve.wait_for_close();
+        bob.ask("PRIVMSG #war :later", ":later");
+        eve = Irc::log_in(address(&cluster, 1), "eve", "secret", "");
+        assert_eq!(privmsg_texts(&eve.until(":later")), expected);
+        eve.expect("PING ");
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_invitee_is_told_what_the_replay_on_joining_leaves_out() {
+    let cluster = start();
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
+    bob.ask("JOIN #war\nMODE #war +i\nINVITE eve #war\nPRIVMSG #war :@eve decide", "decide");
+    bob.send(&"PRIVMSG #war :chatter\n".repeat(210));
+    bob.ask("PRIVMSG #war :the last", "the last");
+    let notice = eve.ask("JOIN #war", "NOTICE #war :Older");
+    assert!(notice.contains("mentions of eve among them: 1."), "{notice}");
+    eve.expect("the last");
 }
 
 #[test]

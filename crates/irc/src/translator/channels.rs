@@ -55,6 +55,12 @@ impl Translator {
                 Some([vec![part], self.enter(state, room)?].concat())
             }
             (Some(Channel::Shown { .. } | Channel::Hidden(_)), true) => None,
+            (Some(Channel::Invited), true) => {
+                let mut lines = self.enter(state, room)?;
+                lines.extend(self.report_omitted_on_join(state, id));
+                self.keepalive.on_filled(id);
+                Some(lines)
+            }
             (_, true) => self.enter(state, room),
             (Some(Channel::Shown { name, .. }), false) => {
                 let plain = part(name);
@@ -71,7 +77,15 @@ impl Translator {
                 let plain = self.addressed("INVITE").param(&channel);
                 let lines = self.own_note(state, id, channel, true, plain)?;
                 self.rooms.insert(id, Channel::Invited);
+                // The client gets these messages only after it joins.
+                if let Some(invitee) = room.reader(self.user) {
+                    self.keepalive.on_skipped(id, invitee.start().max(invitee.read.next()));
+                }
                 Some(lines)
+            }
+            (Some(Channel::Invited), false) => {
+                self.keepalive.on_filled(id);
+                self.rooms.remove(&id).and(None)
             }
             (_, false) => self.rooms.remove(&id).and(None),
         }

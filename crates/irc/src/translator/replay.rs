@@ -38,19 +38,43 @@ impl Translator {
             let default = is_new_room.then_some(limits::ROOM_BACKLOG);
             let Some(limit) = self.replay.limit.or(default) else { continue };
             let is_member = state.room(id).is_none_or(|room| room.role(self.user).is_present());
-            let markers = state.markers(self.user, id).filter(|_| is_member);
-            let Some((markers, visibility)) = markers.zip(state.visibility(self.user, id).ok())
-            else {
+            let Some(markers) = state.markers(self.user, id).filter(|_| is_member) else {
                 continue;
             };
             let received = have.entry(id).or_insert(markers.read);
-            let first = received.next().max(visibility.first_seq()).max(state.removed_upto(id) + 1);
-            let omitted = SeqRange::new(first, markers.last.saturating_sub(limit));
-            if !omitted.is_empty() {
+            if let Some(omitted) = self.omit_older(state, id, *received, limit) {
                 *received = omitted.to;
-                self.replay.omitted.insert(id, omitted);
             }
         }
+    }
+
+    /// Records and returns the seqs after `received` that are not among the newest `limit`.
+    fn omit_older(
+        &mut self,
+        state: &State,
+        id: ConversationId,
+        received: Seq,
+        limit: u64,
+    ) -> Option<SeqRange> {
+        let visible_from = state.visibility(self.user, id).ok()?.first_seq();
+        let first = received.next().max(visible_from).max(state.removed_upto(id) + 1);
+        let omitted = SeqRange::new(first, state.last_seq(id)?.saturating_sub(limit));
+        if omitted.is_empty() {
+            return None;
+        }
+        self.replay.omitted.insert(id, omitted);
+        Some(omitted)
+    }
+
+    /// The notice for an invitee who has joined, if the session shortens the room's backlog.
+    pub(super) fn report_omitted_on_join(
+        &mut self,
+        state: &State,
+        id: ConversationId,
+    ) -> Option<Line> {
+        let read = state.markers(self.user, id)?.read;
+        let omitted = self.omit_older(state, id, read, limits::ROOM_BACKLOG)?;
+        self.omission_notice(state, id, omitted)
     }
 
     /// Gives a new device a replay position, so that it gets all later messages even if its user
