@@ -22,11 +22,14 @@ fn an_irc_client_is_told_of_each_new_device_even_if_it_was_offline() {
     let log_in_irc = || Irc::log_in(irc::address(&cluster, 1), "alice", &token, "");
     let [first, second] = [1, 2].map(|number| DeviceId([number; 16]));
     log_in(&cluster, 1, first, "").unwrap();
+    // This connection breaks before the client has confirmed the notice.
+    log_in_irc().expect(NOTICE);
     let mut irc = log_in_irc();
     assert!(irc.expect(NOTICE).contains(&first.short()));
     log_in(&cluster, 1, second, "").unwrap();
     let notice = irc.expect(NOTICE);
     assert!(notice.contains(&second.short()) && !notice.contains(&first.short()), "{notice}");
+    irc.expect("PING ");
     // Its echo follows the command that records what the client has been told.
     irc.ask("AWAY :gone", " 306 ");
     let mut irc = log_in_irc();
@@ -138,6 +141,7 @@ fn an_irc_client_is_told_once_that_an_administrator_has_reset_the_factor() {
     let log_in_irc = || Irc::log_in(irc::address(&cluster, 1), "alice", &token, "");
     let mut irc = log_in_irc();
     irc.expect("an administrator removed your second factor");
+    irc.expect("PING ");
     irc.ask("AWAY :gone", " 306 ");
     let mut irc = log_in_irc();
     irc.send("PING :end");
@@ -153,11 +157,13 @@ fn an_irc_client_is_told_once_of_a_password_reset_that_leaves_it_logged_in() {
     let mut irc = log_in_irc();
     cluster.done(&["user", "reset-password", "alice", "--keep-devices"]);
     irc.expect("an administrator reset your password");
+    irc.expect("PING ");
     irc.ask("AWAY :gone", " 306 ");
     drop(irc);
     cluster.done(&["user", "reset-password", "alice", "--keep-devices", "--link"]);
     let mut irc = log_in_irc();
     irc.expect("an administrator reset your password");
+    irc.expect("PING ");
     irc.ask("AWAY :gone again", " 306 ");
     let mut irc = log_in_irc();
     irc.send("PING :end");

@@ -24,9 +24,12 @@ pub(crate) struct Keepalive {
     pub written: LogIndex,
     pub confirm_at: Option<Instant>,
     gaps: BTreeMap<ConversationId, Gap>,
+    unanswered_pings: u32,
+    /// The answers that must still arrive to show that the client has read the last warning.
+    pongs_until_warned: Option<u32>,
 }
 
-/// The messages of a room that were left out while it was hidden.
+/// The messages of a room that were left out while it was hidden, or the user was only invited.
 struct Gap {
     first: Seq,
     /// They were written after all, later than every `PING` with at most this index.
@@ -43,6 +46,8 @@ impl Keepalive {
             written: LogIndex::ZERO,
             confirm_at: None,
             gaps: BTreeMap::new(),
+            unanswered_pings: 0,
+            pongs_until_warned: None,
         }
     }
 
@@ -55,9 +60,27 @@ impl Keepalive {
         if std::mem::take(&mut self.has_new_messages) && self.confirms {
             self.confirm_at.get_or_insert(now + CONFIRM_DELAY);
         }
-        if self.confirm_at.is_some() {
+        if self.confirm_at.is_some() && self.confirms {
             self.written = index;
         }
+    }
+
+    pub(crate) fn on_warning(&mut self, now: Instant) {
+        self.pongs_until_warned = Some(self.unanswered_pings.saturating_add(1));
+        self.confirm_at.get_or_insert(now + CONFIRM_DELAY);
+    }
+
+    pub(crate) const fn on_ping(&mut self) {
+        self.pinged = true;
+        self.confirm_at = None;
+        self.unanswered_pings = self.unanswered_pings.saturating_add(1);
+    }
+
+    /// Returns whether this answer shows that the client has read the last warning.
+    pub(crate) fn on_pong(&mut self) -> bool {
+        self.unanswered_pings = self.unanswered_pings.saturating_sub(1);
+        self.pongs_until_warned = self.pongs_until_warned.map(|count| count.saturating_sub(1));
+        self.pongs_until_warned.take_if(|count| *count == 0).is_some()
     }
 
     pub(crate) fn on_skipped(&mut self, room: ConversationId, first: Seq) {
@@ -100,5 +123,15 @@ mod tests {
         keepalive.on_filled(room);
         assert_eq!(keepalive.on_confirmed(LogIndex(10)), gaps);
         assert_eq!(keepalive.on_confirmed(LogIndex(11)), []);
+    }
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "the time plays no part")]
+    fn only_the_answer_to_a_later_ping_confirms_a_warning() {
+        let mut keepalive = Keepalive::new(Instant::now());
+        keepalive.on_ping();
+        keepalive.on_warning(Instant::now());
+        keepalive.on_ping();
+        assert_eq!([(); 3].map(|()| keepalive.on_pong()), [false, true, false]);
     }
 }

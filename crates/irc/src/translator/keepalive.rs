@@ -6,6 +6,7 @@ use crate::input::Message;
 use crate::line::Line;
 use crate::model::keepalive::TIMEOUT;
 use rustchat_chat::ids::LogIndex;
+use rustchat_wire::message::Request;
 use std::time::Instant;
 
 impl Translator {
@@ -22,14 +23,17 @@ impl Translator {
         if keepalive.pinged && now >= keepalive.heard + TIMEOUT {
             self.close("Ping timeout");
         } else {
-            keepalive.pinged = true;
-            keepalive.confirm_at = None;
+            keepalive.on_ping();
             self.out.push(Line::bare("PING").text(&keepalive.written.to_string()));
         }
         true
     }
 
     pub(super) fn on_pong(&mut self, message: &Message) {
+        if self.keepalive.on_pong() {
+            // The session takes a ping as proof that its warnings have arrived.
+            self.send(Request::Ping(0));
+        }
         let index = message.params.iter().find_map(|param| param.parse::<LogIndex>().ok());
         if let Some(index) =
             index.filter(|index| (LogIndex(1)..=self.keepalive.written).contains(index))

@@ -87,7 +87,10 @@ impl Translator {
             Reply::SessionRefused { refusal, text } => {
                 self.on_login_refused(view.state, refusal, &explained(refusal, text));
             }
-            Reply::Warning { text, .. } => self.notice(&text),
+            Reply::Warning { text, .. } => {
+                self.notice(&text);
+                self.keepalive.on_warning(view.now);
+            }
             Reply::RequestRefused { refusal, text, .. } => {
                 self.on_result(view.state, Err((refusal, explained(refusal, text))));
             }

@@ -250,6 +250,7 @@ impl Session {
             self.send(Reply::Pong(token));
             if matches!(self.phase, Phase::Live(_)) {
                 self.send_features();
+                self.confirm_security_warnings();
                 // A change of the policy has no event, because it concerns every session.
                 self.send_security();
             }

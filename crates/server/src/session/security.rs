@@ -98,13 +98,23 @@ impl Session {
         let current = self.security(own);
         let last = std::mem::replace(&mut self.feeds.security, current.clone());
         if self.needs_security_warnings() {
-            self.warn_about_security(own, &last, &current);
+            self.warn_about_security(&last, &current);
         } else if current != last {
             self.send(Reply::Security(current));
         }
     }
 
-    fn warn_about_security(&mut self, own: Account, last: &Security, current: &Security) {
+    /// Records that the client has got its security warnings. If the connection breaks first, or
+    /// this command is lost, the next login repeats them.
+    pub(super) fn confirm_security_warnings(&mut self) {
+        let Phase::Live(live) = &self.phase else { return };
+        if let Some(upto_ms) = self.feeds.warned_upto_ms.take() {
+            let command = self.attribute_command(live.account, Attribute::DevicesSeen { upto_ms });
+            self.out.push(Output::Submit(Command::SetAttribute(command)));
+        }
+    }
+
+    fn warn_about_security(&mut self, last: &Security, current: &Security) {
         let is_told = |device: &DeviceSummary| {
             last.new_devices
                 .iter()
@@ -137,12 +147,8 @@ impl Session {
             ));
         }
         let added = untold.last().map(|it| it.added_at_ms);
-        if let Some(upto_ms) = added.max(reset).max(password_reset) {
-            // If this command is lost, the next login repeats the warning.
-            let seen = Attribute::DevicesSeen { upto_ms };
-            let command = self.attribute_command(own, seen);
-            self.out.push(Output::Submit(Command::SetAttribute(command)));
-        }
+        let newest = added.max(reset).max(password_reset);
+        self.feeds.warned_upto_ms = self.feeds.warned_upto_ms.max(newest);
         if current.wrong_codes > last.wrong_codes {
             self.warn(format!(
                 "{} wrong codes were entered for your account. If that was not you, somebody has \
