@@ -60,20 +60,42 @@ fn an_invitee_is_paged_and_gets_the_briefing_when_they_join() {
 fn the_briefing_is_replayed_until_the_invitee_has_confirmed_it() {
     let cluster = start();
     let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
-    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
-    bob.ask("JOIN #war\nMODE #war +i\nINVITE eve #war\nPRIVMSG #war :the briefing", "the briefing");
-    bob.send("PRIVMSG eve :confirmed");
-    eve.expect(":confirmed");
-    eve.expect("PING ");
-    eve.ask("JOIN #war", " JOIN #war");
-    for expected in [&["the briefing", "later"][..], &["later"]] {
-        eve.send("QUIT");
-        eve.wait_for_close();
-        bob.ask("PRIVMSG #war :later", ":later");
-        eve = Irc::log_in(address(&cluster, 1), "eve", "secret", "");
-        assert_eq!(privmsg_texts(&eve.until(":later")), expected);
-        eve.expect("PING ");
+    // Only eve confirms a position between her invitation and her `JOIN`.
+    for (nick, confirms) in [("eve", true), ("dan", false)] {
+        let room = format!("#{nick}");
+        let mut invitee = Irc::register(address(&cluster, 1), nick, "");
+        bob.send(&format!("JOIN {room}\nMODE {room} +i\nPRIVMSG {room} :an old secret"));
+        bob.ask(&format!("INVITE {nick} {room}\nPRIVMSG {room} :the briefing"), "the briefing");
+        if confirms {
+            bob.send(&format!("PRIVMSG {nick} :confirmed"));
+            invitee.expect(":confirmed");
+            invitee.expect("PING ");
+        }
+        invitee.ask(&format!("JOIN {room}"), &format!(" JOIN {room}"));
+        for expected in [&["the briefing", "later"][..], &["later"]] {
+            invitee.send("QUIT");
+            invitee.wait_for_close();
+            bob.ask(&format!("PRIVMSG {room} :later"), ":later");
+            invitee = Irc::log_in(address(&cluster, 1), nick, "secret", "");
+            assert_eq!(privmsg_texts(&invitee.until(":later")), expected, "{nick}");
+            invitee.expect("PING ");
+        }
     }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_client_that_was_offline_when_its_user_joined_gets_the_briefing() {
+    let cluster = start();
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
+    eve.send("QUIT");
+    eve.wait_for_close();
+    bob.ask("JOIN #war\nMODE #war +i\nINVITE eve #war\nPRIVMSG #war :the briefing", "the briefing");
+    cluster.done(&["rooms", "join", "#war", "eve"]);
+    bob.ask("PRIVMSG #war :later", ":later");
+    let mut eve = Irc::log_in(address(&cluster, 1), "eve", "secret", "");
+    assert_eq!(privmsg_texts(&eve.until(":later")), ["the briefing", "later"]);
 }
 
 #[test]

@@ -29,7 +29,7 @@ pub(crate) struct Keepalive {
     pongs_until_warned: Option<u32>,
 }
 
-/// The messages of a room that were left out while it was hidden, or the user was only invited.
+/// The messages of a room that were left out while it was hidden.
 struct Gap {
     first: Seq,
     /// They were written after all, later than every `PING` with at most this index.

@@ -58,7 +58,6 @@ impl Translator {
             (Some(Channel::Invited), true) => {
                 let mut lines = self.enter(state, room)?;
                 lines.extend(self.report_omitted_on_join(state, id));
-                self.keepalive.on_filled(id);
                 Some(lines)
             }
             (_, true) => self.enter(state, room),
@@ -77,15 +76,7 @@ impl Translator {
                 let plain = self.addressed("INVITE").param(&channel);
                 let lines = self.own_note(state, id, channel, true, plain)?;
                 self.rooms.insert(id, Channel::Invited);
-                // The client gets these messages only after it joins.
-                if let Some(invitee) = room.reader(self.user) {
-                    self.keepalive.on_skipped(id, invitee.start().max(invitee.read.next()));
-                }
                 Some(lines)
-            }
-            (Some(Channel::Invited), false) => {
-                self.keepalive.on_filled(id);
-                self.rooms.remove(&id).and(None)
             }
             (_, false) => self.rooms.remove(&id).and(None),
         }

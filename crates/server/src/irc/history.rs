@@ -46,11 +46,11 @@ async fn read(
     let mut answer = QueryResult::default();
     match query {
         Query::SeqsAt(position) => {
-            for (id, joined) in conversations(state, user) {
+            for (id, arrival) in conversations(state, user) {
                 match readable(id).last_where(|_, index| index <= position).await {
                     // The client gets what its user has not read, once a holder is back.
                     Err(HistoryError::NoHolder) => answer.unavailable.push(id),
-                    seq => answer.seqs.push((id, seq?.max(joined))),
+                    seq => answer.seqs.push((id, arrival.received(seq?))),
                 }
             }
         }
@@ -72,11 +72,30 @@ async fn read(
     Ok(answer)
 }
 
-/// A user's conversations, each with the last seq before they joined it.
-fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, Seq)> {
+/// When a user entered a conversation.
+struct Arrival {
+    /// The seq at which the user joined.
+    joined: Seq,
+    /// The first message that was meant for the user. For an invitee, it precedes `joined`.
+    start: Seq,
+}
+
+impl Arrival {
+    /// The last seq that a client has if it was up to date when `last` was the newest message. IRC
+    /// clients get nothing from a room until their user joins it.
+    fn received(&self, last: Seq) -> Seq {
+        if last < self.joined { self.start.previous() } else { last }
+    }
+}
+
+fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, Arrival)> {
     let entry = |listed: Listed<'_>| match listed {
-        Listed::Direct(direct) => (direct.row.id, Seq::ZERO),
-        Listed::Room(own) => (own.id(), own.member.since.saturating_sub(1)),
+        Listed::Direct(direct) => {
+            (direct.row.id, Arrival { joined: Seq::FIRST, start: Seq::FIRST })
+        }
+        Listed::Room(own) => {
+            (own.id(), Arrival { joined: own.member.since, start: own.member.start() })
+        }
     };
     state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
 }
