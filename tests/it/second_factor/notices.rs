@@ -38,6 +38,47 @@ fn an_irc_client_is_told_of_each_new_device_even_if_it_was_offline() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
+fn a_client_of_an_earlier_release_gets_one_warning_per_ping_until_it_has_confirmed_all() {
+    let (cluster, laptop) = start(Stores::Embedded, 1);
+    let connect = || {
+        let features = ClientFeatures::WARNINGS | ClientFeatures::PRESENCE;
+        let mut raw = Raw::connect_with(cluster.address(1), DeviceId([1; 16]), features);
+        raw.accepts_all_replies = true;
+        raw.login("alice", PASSWORD);
+        raw
+    };
+    // The warnings that arrive before the answer to a ping.
+    let ping = |raw: &mut Raw| {
+        raw.send(&Request::Ping(1));
+        let mut warnings = Vec::new();
+        raw.until("the answer", |reply| match reply {
+            Reply::Warning { text, .. } => {
+                warnings.push(text);
+                None
+            }
+            Reply::Pong(1) => Some(()),
+            _ => None,
+        });
+        warnings
+    };
+    drop(connect());
+    add_token(&laptop, &["phone"]);
+    cluster.done(&["login-policy", "--second-factor", "all"]);
+    // The first connection ends before it has confirmed the second warning.
+    for is_confirmed in [false, true] {
+        let mut raw = connect();
+        raw.resume(Vec::new());
+        let [first] = &ping(&mut raw)[..] else { panic!("one warning") };
+        assert!(first.contains("new on your account"), "{first}");
+        if is_confirmed {
+            let [second] = &ping(&mut raw)[..] else { panic!("one warning") };
+            assert!(second.contains("requires a second factor"), "{second}");
+        }
+    }
+}
+
+#[test]
 #[ignore = "needs zbarimg and oathtool: tests/all"]
 fn requiring_a_factor_keeps_an_irc_client_that_sends_the_password() {
     let (cluster, laptop) = start(Stores::Embedded, 1);

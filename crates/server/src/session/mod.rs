@@ -251,8 +251,6 @@ impl Session {
             if matches!(self.phase, Phase::Live(_)) {
                 self.send_features();
                 self.confirm_security_warnings();
-                // A change of the policy has no event, because it concerns every session.
-                self.send_security();
             }
             return;
         }

@@ -12,6 +12,7 @@ use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{ClientFeatures, DeviceSummary, Reply, Security, is_request_number};
 use std::collections::BTreeSet;
+use std::mem::{replace, take};
 
 /// Devices that a warning names. It counts the others.
 const NAMED: usize = 5;
@@ -52,6 +53,53 @@ fn named(devices: &[&DeviceSummary]) -> String {
     let mut names: Vec<_> = devices.iter().take(NAMED).map(describe).collect();
     names.extend((devices.len() > NAMED).then(|| format!("and {} more", devices.len() - NAMED)));
     names.join("; ")
+}
+
+/// The warning about the first change from `told` to `current`. Updates `told` up to that change.
+fn next_warning(told: &mut Security, current: &Security) -> Option<String> {
+    let told_devices = replace(&mut told.new_devices, current.new_devices.clone());
+    let is_told = |device: &DeviceSummary| {
+        told_devices.iter().any(|it| (it.id, it.added_at_ms) == (device.id, device.added_at_ms))
+    };
+    let untold: Vec<_> = current.new_devices.iter().filter(|it| !is_told(it)).collect();
+    if !untold.is_empty() {
+        return Some(format!(
+            "new on your account: device {}. If that was not you, change your password and tell an \
+             administrator",
+            named(&untold)
+        ));
+    }
+    let new_time = |told: &mut Option<u64>, current: Option<u64>| {
+        if replace(told, current) == current { None } else { current }
+    };
+    if let Some(at_ms) = new_time(&mut told.factor_reset_at_ms, current.factor_reset_at_ms) {
+        let since = if current.is_enrolled { ", and somebody has set up a new one" } else { "" };
+        return Some(format!(
+            "an administrator removed your second factor at {}{since}. If you did not ask for \
+             that, report it",
+            rfc3339(at_ms)
+        ));
+    }
+    if let Some(at_ms) = new_time(&mut told.password_reset_at_ms, current.password_reset_at_ms) {
+        return Some(format!(
+            "an administrator reset your password at {}. If you did not ask for that, report it",
+            rfc3339(at_ms)
+        ));
+    }
+    if replace(&mut told.wrong_codes, current.wrong_codes) < current.wrong_codes {
+        return Some(format!(
+            "{} wrong codes were entered for your account. If that was not you, somebody has your \
+             password or one of your devices: change your password",
+            current.wrong_codes
+        ));
+    }
+    let must_enrol = |security: &Security| security.is_required && !security.is_enrolled;
+    let last = replace(told, current.clone());
+    (must_enrol(current) && !must_enrol(&last)).then(|| {
+        "this cluster requires a second factor: set it up in the web UI, or with \
+         `rustchat factor setup` (0.5.0 or later)"
+            .to_owned()
+    })
 }
 
 impl Session {
@@ -96,73 +144,41 @@ impl Session {
             return;
         }
         let current = self.security(own);
-        let last = std::mem::replace(&mut self.feeds.security, current.clone());
         if self.needs_security_warnings() {
-            self.warn_about_security(&last, &current);
-        } else if current != last {
+            self.warn_about_security(&current);
+        } else if current != self.feeds.security {
+            self.feeds.security = current.clone();
             self.send(Reply::Security(current));
         }
     }
 
-    /// Records that the client has got its security warnings. If the connection breaks first, or
-    /// this command is lost, the next login repeats them.
+    /// Handles a ping, which shows that the warnings so far have arrived. They count as seen once
+    /// no other is due. If the connection breaks first, the next login repeats them.
     pub(super) fn confirm_security_warnings(&mut self) {
         let Phase::Live(live) = &self.phase else { return };
-        if let Some(upto_ms) = self.feeds.warned_upto_ms.take() {
-            let command = self.attribute_command(live.account, Attribute::DevicesSeen { upto_ms });
+        let own = live.account;
+        let was_unconfirmed = take(&mut self.feeds.has_unconfirmed_warning);
+        // A change of the policy has no event, because it concerns every session.
+        self.send_security();
+        if !was_unconfirmed || self.feeds.has_unconfirmed_warning {
+            return;
+        }
+        let told = &self.feeds.security;
+        let added = told.new_devices.iter().map(|device| device.added_at_ms).max();
+        if let Some(upto_ms) = added.max(told.factor_reset_at_ms).max(told.password_reset_at_ms) {
+            let command = self.attribute_command(own, Attribute::DevicesSeen { upto_ms });
             self.out.push(Output::Submit(Command::SetAttribute(command)));
         }
     }
 
-    fn warn_about_security(&mut self, last: &Security, current: &Security) {
-        let is_told = |device: &DeviceSummary| {
-            last.new_devices
-                .iter()
-                .any(|it| (it.id, it.added_at_ms) == (device.id, device.added_at_ms))
-        };
-        let untold: Vec<_> = current.new_devices.iter().filter(|it| !is_told(it)).collect();
-        if !untold.is_empty() {
-            self.warn(format!(
-                "new on your account: device {}. If that was not you, change your password and \
-                 tell an administrator",
-                named(&untold)
-            ));
-        }
-        let reset = current.factor_reset_at_ms.filter(|at| Some(*at) != last.factor_reset_at_ms);
-        if let Some(at_ms) = reset {
-            let since =
-                if current.is_enrolled { ", and somebody has set up a new one" } else { "" };
-            self.warn(format!(
-                "an administrator removed your second factor at {}{since}. If you did not ask for \
-                 that, report it",
-                rfc3339(at_ms)
-            ));
-        }
-        let password_reset =
-            current.password_reset_at_ms.filter(|at| Some(*at) != last.password_reset_at_ms);
-        if let Some(at_ms) = password_reset {
-            self.warn(format!(
-                "an administrator reset your password at {}. If you did not ask for that, report it",
-                rfc3339(at_ms)
-            ));
-        }
-        let added = untold.last().map(|it| it.added_at_ms);
-        let newest = added.max(reset).max(password_reset);
-        self.feeds.warned_upto_ms = self.feeds.warned_upto_ms.max(newest);
-        if current.wrong_codes > last.wrong_codes {
-            self.warn(format!(
-                "{} wrong codes were entered for your account. If that was not you, somebody has \
-                 your password or one of your devices: change your password",
-                current.wrong_codes
-            ));
-        }
-        let must_enrol = |security: &Security| security.is_required && !security.is_enrolled;
-        if must_enrol(current) && !must_enrol(last) {
-            self.warn(
-                "this cluster requires a second factor: set it up in the web UI, or with \
-                 `rustchat factor setup` (0.5.0 or later)"
-                    .to_owned(),
-            );
+    fn warn_about_security(&mut self, current: &Security) {
+        // A client of an earlier release may show only its last warning, so it gets one per ping.
+        let shows_all = self.knows(ClientFeatures::SECURITY_FEED);
+        while (shows_all || !self.feeds.has_unconfirmed_warning)
+            && let Some(text) = next_warning(&mut self.feeds.security, current)
+        {
+            self.feeds.has_unconfirmed_warning = true;
+            self.warn(text);
         }
     }
 

@@ -17,8 +17,8 @@ pub(super) struct Feeds {
     pub has_suggested_name: bool,
     /// The security state that the client was last told of.
     pub security: Security,
-    /// The time of the newest change that the client was warned of, until its next ping.
-    pub warned_upto_ms: Option<u64>,
+    /// The client has not pinged since its last security warning.
+    pub has_unconfirmed_warning: bool,
 }
 
 #[derive(Debug)]
