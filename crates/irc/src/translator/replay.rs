@@ -38,9 +38,10 @@ impl Translator {
             let default = is_new_room.then_some(limits::ROOM_BACKLOG);
             let Some(limit) = self.replay.limit.or(default) else { continue };
             let is_member = state.room(id).is_none_or(|room| room.role(self.user).is_present());
-            let Some(markers) = state.markers(self.user, id).filter(|_| is_member) else {
+            if !is_member {
                 continue;
-            };
+            }
+            let Some(markers) = state.markers(self.user, id) else { continue };
             let received = have.entry(id).or_insert(markers.read);
             if let Some(omitted) = self.omit_older(state, id, *received, limit) {
                 *received = omitted.to;
